@@ -24,11 +24,12 @@ HOST_VARIABLES = re.compile(r"\w+_(hosts|scope|balancers)|version_required_on")
 
 def unguarded(node: nodes.Node) -> Iterator[str]:
     """The optional groups that reach the result by name, whether or not the inventory has them."""
-    is_filter = isinstance(node, nodes.Filter)
-    if isinstance(node, (nodes.Getitem, nodes.Compare)) or (is_filter and node.name.endswith("require_hosts")):
+    if isinstance(node, (nodes.Getitem, nodes.Compare)):
         return
-    if is_filter and node.name == "select" and [getattr(one, "name", "") for one in node.args] == ["", "groups"]:
-        return
+    if isinstance(node, nodes.Filter):
+        selects = node.name == "select" and [getattr(one, "name", "") for one in node.args] == ["", "groups"]
+        if selects or node.name.endswith("require_hosts"):
+            return
     if isinstance(node, (nodes.Const, nodes.TemplateData)):
         yield from OPTIONAL.intersection(
             re.findall(r"\w+", str(node.as_const() if isinstance(node, nodes.Const) else node.data))

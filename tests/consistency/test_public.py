@@ -71,7 +71,10 @@ def test_the_reference_has_a_row_for_every_role() -> None:
     rows = variables.render_roles().splitlines()
     for role in (*ROLES, SHARED_DEFAULTS):
         (row,) = (row for row in rows if f'<a id="{role}"></a>' in row)
-        assert re.findall(r"`(\w+)`", row.split(" | ")[-1]) == public("roles").get(role, [])
+        entry_points = (
+            [] if row.startswith("These roles are internal") else re.findall(r"`(\w+)`", row.split(" | ")[-1])
+        )
+        assert entry_points == public("roles").get(role, [])
 
 
 def test_a_playbook_has_a_specification_or_is_marked_internal() -> None:

@@ -74,7 +74,7 @@ def test_probe_pods_have_the_image_that_nodes_of_the_default_version_have() -> N
 
 def newest_supported(entries: list[Any]) -> str:
     """The default version, or else the newest earlier one that is in the range of every add-on."""
-    ranges = [addon.kubernetes for addon, _request in catalog.chosen(entries)]
+    ranges = [addon.kubernetes for addon, _request in catalog.chosen(entries) if addon.kubernetes]
     versions = [parse_version(row.newest_patch) for row in RELEASES.values()]
     return str(
         max(

@@ -108,7 +108,8 @@ class FirstUseLab(LoggedCampaign):
     def deliver_checkout(self) -> None:
         """Copy the working tree into the home directory, and change to it."""
         names = run(["git", "ls-files", "--cached", "--others", "--exclude-standard", "-z"], cwd=CHECKOUT).stdout
-        pack = ["tar", "-cf", self.controller.path(f"{HOME}/{SOURCES}"), "--ignore-failed-read", "--null", "-T", "-"]
+        archive = str(self.controller.path(f"{HOME}/{SOURCES}"))
+        pack = ["tar", "-cf", archive, "--ignore-failed-read", "--null", "-T", "-"]
         run(pack, cwd=CHECKOUT, stdin=names.encode())
         self.shell(f"mkdir -p ~/checkout && cd ~/checkout && tar -xf ~/{SOURCES}")
 

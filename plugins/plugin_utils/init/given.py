@@ -106,7 +106,7 @@ def _relevant(names: Iterable[str]) -> list[str]:
 
 def misspelled_notes(names: Iterable[str]) -> list[str]:
     """One line for each variable that only looks like one of the collection's."""
-    similar = {name: role_arguments.similar(name) for name in role_arguments.unknown(map(str, names))}
+    similar = {name: role_arguments.similar(name) for name in role_arguments.unknown([str(name) for name in names])}
     return [
         f"Not written, because no role has it: {name}." + (f" Did you mean {meant}?" if meant else "")
         for name, meant in similar.items()

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -70,7 +71,7 @@ def test_the_files_are_read_without_etcd_and_the_api(tmp_path: Path) -> None:
 def test_only_the_internal_addresses_of_a_node_count() -> None:
     kinds = {"203.0.113.1": "ExternalIP", "10.0.0.41": "InternalIP", "fd00::41": "InternalIP", "w1": "Hostname"}
     status = {"addresses": [{"type": kind, "address": address} for address, kind in kinds.items()]}
-    nodes = [{"metadata": {"name": "w1"}, "status": status}, {"metadata": {"name": "w2"}}]
+    nodes: list[dict[str, Any]] = [{"metadata": {"name": "w1"}, "status": status}, {"metadata": {"name": "w2"}}]
     api = FakeApi({f"/api/v1/nodes/{node['metadata']['name']}": node for node in nodes})
     assert subject.internal_addresses(api) == {"w1": "10.0.0.41,fd00::41"}
 

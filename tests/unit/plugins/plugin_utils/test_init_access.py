@@ -184,7 +184,7 @@ def test_variables_are_kept_unless_they_are_secret() -> None:
 
 
 def test_a_single_machine_without_a_comma() -> None:
-    assert "'-i 192.0.2.21,'" in no_hosts_error(["all"], {"all": []}, sources=["/home/me/192.0.2.21"]).next_step
+    assert "'-i 192.0.2.21,'" in no_hosts_error(["all"], {"all": []}, sources=["/srv/project/192.0.2.21"]).next_step
 
 
 def test_a_misspelled_variable_is_named() -> None:
