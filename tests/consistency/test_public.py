@@ -74,7 +74,7 @@ def test_the_reference_has_a_row_for_every_role() -> None:
         entry_points = (
             [] if row.startswith("These roles are internal") else re.findall(r"`(\w+)`", row.split(" | ")[-1])
         )
-        assert entry_points == public("roles").get(role, [])
+        assert found == public("roles").get(role, [])
 
 
 def test_a_playbook_has_a_specification_or_is_marked_internal() -> None:
