@@ -138,9 +138,9 @@ def remove_address(site: Site, node: str, old: IPv4Interface, new: IPv4Interface
     """etcd's gateway must keep responding without a restart.
 
     It dials a listener at random, so the test looks at all of the node's connections to itself. The member must not
-    lose its peers either. A move does not change the routes to peers in other subnets.
+    lose its peers either.
     """
-    wanted = f"src {old.ip} and ( dst {new.ip} or ( dst {old.network} and dport = :2380 ) )"
+    wanted = f"src {old.ip} and ( dst {new.ip} or dport = :2380 )"
     doomed = site.on(node, "ss", "-Htnp", "state", "established", *wanted.split())
     promote = "echo 1 >/proc/sys/net/ipv4/conf/eth0/promote_secondaries"
     inside(site.settings, node, f"{promote}; ip address del {old} dev eth0")

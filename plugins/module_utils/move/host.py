@@ -18,6 +18,7 @@ from ..certificates.chain import append_chain
 from ..certificates.host import KUBEADM_SECONDS, with_more_names
 from ..certificates.inventory import PKI
 from ..common import paths, polling
+from ..common.addresses import is_address
 from ..common.next_steps import THEN_RERUN, NextStep
 from ..common.paths import KUBELET_CONF
 from ..common.unchecked import items
@@ -90,7 +91,10 @@ class MoveHost:
 
     def set_local_routes(self, move: Move) -> None:
         members = [urlsplit(url).hostname or "" for url in self._settings.etcd_endpoints]
-        for argv in route_commands(json.loads(self._ip(["ip", "-j", "address"])), move, members):
+        # A member to which there is no route has no connection to protect.
+        answers = (self._host.run(["ip", "-j", "route", "get", one]) for one in members if is_address(one))
+        routes = [path for answer in answers if not answer.code for path in json.loads(answer.out)]
+        for argv in route_commands(json.loads(self._ip(["ip", "-j", "address"])), move, members, routes):
             self._ip(argv)
 
     def _ip(self, argv: list[str]) -> str:

@@ -26,14 +26,29 @@ def _secondaries(link: Mapping[str, Any]) -> Iterator[tuple[str, str, IPv4Networ
     return ((row["local"], primaries[subnet], subnet) for row, subnet in subnets if row.get("secondary"))
 
 
-def route_commands(links: Sequence[Mapping[str, Any]], move: Move, members: Sequence[str] = ()) -> list[list[str]]:
-    """The commands that make the new address the source. links: the output of `ip -j address`.
+def _through_routers(paths: Sequence[Mapping[str, Any]], device: str, subnet: IPv4Network) -> Iterator[str]:
+    """Host routes that repeat the current paths which leave through a router in this subnet."""
+    for path in paths:
+        gateway = path.get("gateway", "")
+        if path.get("dev") == device and is_address(gateway) and ip_address(gateway) in subnet and "table" not in path:
+            yield f"{path['dst']}/32 via {gateway} dev {device}"
+
+
+def route_commands(
+    links: Sequence[Mapping[str, Any]],
+    move: Move,
+    members: Sequence[str] = (),
+    paths: Sequence[Mapping[str, Any]] = (),
+) -> list[list[str]]:
+    """The commands that make the new address the source.
+
+    links: the output of `ip -j address`. paths: that of `ip -j route get` for the members.
 
     The kernel creates the same local route once the old address is gone. An abandoned address gets its original route
     back, because the kernel would not delete a modified one together with the address.
 
-    Each of the other etcd members in the subnet gets a host route. The subnet's route is left alone, because the kernel
-    deletes a route with its source address, and removing the new address must not cut off the machine.
+    Each of the other etcd members gets a host route. The other routes are left alone, because the kernel deletes a
+    route with its source address, and removing the new address must not cut off the machine.
     """
     commands = []
     for link in links:
@@ -43,5 +58,6 @@ def route_commands(links: Sequence[Mapping[str, Any]], move: Move, members: Sequ
                 peers = [one for one in members if is_address(one) and ip_address(one) in subnet]
                 routes = [f"local {address} dev {device} table local proto kernel scope host"]
                 routes += [f"{peer}/32 dev {device}" for peer in peers]
+                routes += _through_routers(paths, device, subnet)
                 commands += [["ip", "route", "replace", *route.split(), "src", source] for route in routes]
     return commands

@@ -239,10 +239,25 @@ def test_routes_that_do_not_depend_on_the_old_address_are_left_alone(links: list
 
 
 @pytest.mark.parametrize(("move", "source"), [(MOVE, NEW), (Move((NEW,), (OLD,)), OLD)])
-def test_only_the_etcd_members_in_the_subnet_get_a_host_route(move: Move, source: str) -> None:
+def test_the_etcd_members_in_the_subnet_get_a_host_route(move: Move, source: str) -> None:
     members = ["10.0.0.22", "10.9.0.23", "fd00::24", "etcd.example.com", "127.0.0.1"]
     _local, *routes = route_commands([link(OLD, NEW)], move, members)
     assert [" ".join(argv) for argv in routes] == [f"ip route replace 10.0.0.22/32 dev eth0 src {source}"]
+
+
+@pytest.mark.parametrize(
+    ("path", "expected"),
+    [
+        ({"gateway": "10.0.0.1", "dev": "eth0"}, [f"10.1.0.22/32 via 10.0.0.1 dev eth0 src {NEW}"]),
+        ({"gateway": "192.0.2.1", "dev": "eth0"}, []),
+        ({"gateway": "10.0.0.1", "dev": "eth0", "table": "100"}, []),
+        ({"dev": "wg0"}, []),
+    ],
+    ids=["the subnet's router", "another subnet's router", "policy routing", "another interface"],
+)
+def test_a_member_behind_a_router_is_reached_from_the_new_address(path: dict[str, str], expected: list[str]) -> None:
+    _local, *routes = route_commands([link(OLD, NEW)], MOVE, ["10.1.0.22"], [{"dst": "10.1.0.22", **path}])
+    assert [" ".join(argv[3:]) for argv in routes] == expected
 
 
 def test_pods_that_do_not_start_are_rolled_back_with_their_files_and_peer_url() -> None:
