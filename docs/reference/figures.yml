@@ -97,7 +97,15 @@ API gaps:
       from: [faults, local-proxies]
       pattern: 'the leader freezes: gap ([\d.]+) s'
       target: "2 s"
-    - text: "The same during a patch upgrade"
+    - text: "The leader loses power, with `etcd_election_ms: 500`"
+      from: [faults, local-proxies]
+      pattern: 'etcd_election_ms: 500`.*?the leader loses power: gap ([\d.]+) s'
+      target: "2 s"
+    - text: "The leader freezes, with that setting"
+      from: [faults, local-proxies]
+      pattern: 'etcd_election_ms: 500`.*?the leader freezes: gap ([\d.]+) s'
+      target: "2 s"
+    - text: "Through a worker's local proxy during a patch upgrade"
       from: [faults, local-proxies]
       pattern: 'upgrade: gap ([\d.]+) s'
       target: "1 s"
