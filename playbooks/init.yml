@@ -74,4 +74,5 @@
       quorum.kubeadm.step:
         name: init_plan
         args: *options
+      changed_when: false # the recap would say that a machine has changed
       run_once: true

@@ -165,7 +165,10 @@ def test_the_second_run_changes_and_restarts_nothing(site: Site) -> None:
     shown, summary, _budget = run.text.partition("Finished: 6 hosts; no changes")
     assert summary, run.end()
     assert "verify: passed" in shown
-    assert len(shown.splitlines()) + 1 <= 40, shown
+    report, _reach, closing_message = shown.partition("Reach the cluster")
+    assert len(report.splitlines()) + 1 <= 40, shown
+    assert "get nodes" in closing_message
+    assert len(closing_message.strip().splitlines()) <= 3, closing_message  # the third is the summary's time
     assert run.verify["ok"] is True
     assert_within(run, NO_OP_BUDGET)
     assert site.cluster.processes() == before

@@ -17,7 +17,7 @@ def test_findings_table() -> None:
         warning("", "lb", "one load balancer", "name two"),
     ]
     text = report.findings_text(findings, 7, 120)
-    assert text.splitlines()[0] == "Preflight of 7 hosts: 1 fatal, 1 warnings"
+    assert text.splitlines()[0] == "Preflight of 7 hosts: 1 fatal, 1 warning"
     rows = [line.split() for line in text.splitlines()[3:]]
     assert rows[0][:3] == ["FATAL", "w1", "100"]
     assert rows[1][:3] == ["warning", "cluster", "one"]
@@ -42,7 +42,7 @@ def test_findings_that_differ_only_in_their_host_are_one_line() -> None:
     findings = [warning(name, "kubelet", f"{name} has no D-Bus", "Start it") for name in ("w1", "w10")]
     findings += [fatal(name, "etcd", f"{name} is down", f"Replace {name}") for name in ("cp1", "cp2")]
     assert report.findings_text(findings, 4, None).splitlines() == [
-        "Preflight of 4 hosts: 2 fatal, 1 warnings",
+        "Preflight of 4 hosts: 2 fatal, 1 warning",
         "warning w1, w10: <host> has no D-Bus. Next: Start it",
         "FATAL cp1: cp1 is down. Next: Replace cp1",
         "FATAL cp2: cp2 is down. Next: Replace cp2",
