@@ -71,9 +71,7 @@ def test_the_reference_has_a_row_for_every_role() -> None:
     rows = variables.render_roles().splitlines()
     for role in (*ROLES, SHARED_DEFAULTS):
         (row,) = (row for row in rows if f'<a id="{role}"></a>' in row)
-        entry_points = (
-            [] if row.startswith("These roles are internal") else re.findall(r"`(\w+)`", row.split(" | ")[-1])
-        )
+        found = [] if row.startswith("These roles are internal") else re.findall(r"`(\w+)`", row.split(" | ")[-1])
         assert found == public("roles").get(role, [])
 
 

@@ -123,6 +123,8 @@ def _errors(name: str, text: str) -> str:
         return f"{value!r} has white space around it"
     if option["type"] == "bool" and str(value).lower() in ("y", "t"):
         return f"Ansible would read {value!r} as false"
+    if option["type"] == "list" and isinstance(value, dict):
+        return "it must be a list, but is a mapping. Start each entry with a dash"
     # Ansible would convert it to the string "None".
     if option["type"] in ("str", "path") and value is None and option.get("default"):
         return f"it is empty. Without it the value is {option['default']}"

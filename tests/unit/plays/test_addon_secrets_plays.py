@@ -68,7 +68,7 @@ def test_site_never_shows_a_secret(tmp_path: Path) -> None:
             "kube_addons:\n- name: PATH\n  settings:\n    text: '{{ typo }}'\n    key: VAULTED\n",
             "'typo' is undefined",
         ),
-        ("site", "kube_addons:\n  web:\n    key: VAULTED\n", "kube_addons must be a list"),
+        ("site", "kube_addons:\n  web:\n    key: VAULTED\n", "it must be a list, but is a mapping"),
         ("bundle", "kube_bundle_arch: amd64\nkube_addons:\n  web:\n    key: VAULTED\n", "kube_addons is a mapping"),
     ],
     ids=["misspelled", "undefined", "mapping", "bundle"],
