@@ -18,7 +18,7 @@
       ansible.builtin.import_tasks: ../service/leave.yml
 
     - name: pod_network | migrate_node | Switch the agents
-      quorum.kubeadm.pod_network_node: &node
+      quorum.kubeadm.pod_network_node:
         node: "{{ inventory_hostname }}"
         provider: "{{ __migration.plan.target }}"
         pool: "{{ __migration.plan.pool }}"
@@ -33,7 +33,9 @@
 
     - name: pod_network | migrate_node | Recreate the remaining pods
       quorum.kubeadm.pod_network_node:
-        <<: *node
+        node: "{{ inventory_hostname }}"
+        provider: "{{ __migration.plan.target }}"
+        pool: "{{ __migration.plan.pool }}"
         state: moved
       delegate_to: "{{ kube_api_via }}"
 
