@@ -226,6 +226,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import (
     performance,
     probe_pods,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.calico_addresses import check_calico_addresses
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import ExpectedCluster
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.clients import ApiClients, clean_termination
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.cluster_health import (
@@ -324,6 +325,9 @@ def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     try:
         result = cluster.wait_until_settled(checks.run_checks, time.monotonic, time.sleep, params["timeout"])
         rows = result.rows + (read_once(clients, expected, params["diagnosis"]) if checks.nodes else [])
+        # This reads every pod, which is too slow for a caller that does not wait, such as status.
+        if checks.nodes and params["timeout"] and params["diagnosis"] != causes.NONE:
+            rows += check_calico_addresses(clients.client())
         rows += check_name(clients, params["name_url"], checks)
         rows += measure(clients, probe) if params["performance"] and checks.nodes else []
     finally:

@@ -10,22 +10,22 @@ missing record, and may assign the address to a second pod.
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from ..common.next_steps import NextStep, Playbook
 from ..common.report_rows import Row, counted, names
 from ..errors import ApiError, UnreachableError
+from ..kube.client import KubeApi
 from ..kube.pod_templates import field_at
 from ..pod_network.running import own_address
+from .dns import PODS as DNS_PODS
 
 Object = Mapping[str, Any]
 CHECK = "pod addresses"
 # Calico's CNI plugin sets this annotation on each pod that it serves.
 ANNOTATION = "cni.projectcalico.org/podIP"
 BLOCKS = "/apis/crd.projectcalico.org/v1/ipamblocks"
-# Pods are listed from the API server's cache, because there may be tens of thousands.
-ALL_PODS = "/api/v1/pods?resourceVersion=0"
 
 
 def _annotated(pod: Object) -> str:
@@ -43,33 +43,42 @@ def _owners(blocks: Iterable[Object]) -> Iterator[tuple[str, tuple[str, str]]]:
                 yield str(first + offset), (owner.get("namespace", ""), owner.get("pod", ""))
 
 
-def unrecorded(pods: Iterable[Object], blocks: Iterable[Object]) -> list[str]:
-    """The running pods whose address is free or belongs to another pod, according to Calico."""
-    owners = dict(_owners(blocks))
-    served = [(own_address(pod), pod["metadata"]) for pod in pods if _annotated(pod)]
-    return sorted(
-        f"{meta['namespace']}/{meta['name']}"
-        for address, meta in served
-        if address and not meta.get("deletionTimestamp") and owners.get(address) != (meta["namespace"], meta["name"])
-    )
+def _served(pods: Iterable[Object]) -> Iterator[tuple[str, tuple[str, str]]]:
+    """The address of each running pod that Calico serves, with the pod's namespace and name."""
+    for pod in pods:
+        metadata, address = pod["metadata"], own_address(pod)
+        if address and _annotated(pod) and not metadata.get("deletionTimestamp"):
+            yield address, (metadata["namespace"], metadata["name"])
 
 
-def check_calico_addresses(samples: Sequence[Object], get: Callable[[str], Object]) -> list[Row]:
-    """samples: pods that show whether the cluster uses Calico. Other clusters cost no request."""
-    if not any(map(_annotated, samples)):
+def _uses_calico(api: KubeApi) -> bool:
+    try:
+        return any(map(_annotated, api.list(DNS_PODS)))
+    # Another check reports the API.
+    except (ApiError, UnreachableError):
+        return False
+
+
+def check_calico_addresses(api: KubeApi) -> list[Row]:
+    """Warns about pods whose address is free or belongs to another pod. With Calico, this reads every pod."""
+    if not _uses_calico(api):
         return []
     try:
-        pods = get(ALL_PODS).get("items") or []
-        blocks = get(BLOCKS).get("items") or []
+        # Pods start and stop during the listing, so a record from before or after it counts.
+        records = set(_owners(api.pages(BLOCKS)))
+        # Without blocks, Calico uses another IPAM plugin.
+        if not records and not any(api.pages(BLOCKS)):
+            return []
+        unrecorded = set(_served(api.pages("/api/v1/pods"))) - records
+        if unrecorded:
+            unrecorded.difference_update(_owners(api.pages(BLOCKS)))
     except (ApiError, UnreachableError) as exc:
         if isinstance(exc, ApiError) and exc.status == 404:
             return []
         return [
             Row(CHECK, "Calico", "warn", f"{exc.what}: {exc.found}", NextStep("Run ", Playbook("verify"), " again"))
         ]
-    # Without blocks, Calico uses another IPAM plugin.
-    wrong = unrecorded(pods, blocks) if blocks else []
-    if wrong:
+    if wrong := sorted("/".join(pod) for _address, pod in unrecorded):
         found = f"no record of the address of {counted(len(wrong), 'pod')}, so it can be assigned twice: {names(wrong)}"
         return [Row(CHECK, "Calico", "warn", found, "Delete these pods, so that they are recreated with new addresses")]
-    return [Row(CHECK, "Calico", "ok", "each is recorded")] if blocks else []
+    return [Row(CHECK, "Calico", "ok", "each is recorded")]

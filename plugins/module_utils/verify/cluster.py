@@ -18,7 +18,6 @@ from ..kube.bootstrap_tokens import SECRET_PREFIX, public_part
 from ..kube.node import Node, read_node
 from ..kube.node_heartbeat import LEASES
 from .addons import ANY_RECORD, DEPLOYMENTS, check_addons
-from .calico_addresses import check_calico_addresses
 from .checks import (
     SHORT_PATIENCE_SECONDS,
     BootstrapTokenStatus,
@@ -98,7 +97,6 @@ class ClusterChecks:
         rows += [] if blocks_dns(self.nodes, dns) else self._probes(elapsed)
         rows += self.diagnose(node_objects)
         rows += check_dns(dns, self.nodes)
-        rows += check_calico_addresses(dns, api.get)
         rows += check_addons(self.expected.addons, deployments, self._ask) if self.report_addons else []
         rows += check_webhooks(api.get)
         rows += check_last_drill(drills, self.now())

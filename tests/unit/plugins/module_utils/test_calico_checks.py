@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.network import parse_addresses
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import calico_addresses as subject
+from tests.unit.doubles.api import FakeApi, reply
 from tests.unit.plugins.module_utils.test_preflight_firewall import closed
 from tests.unit.preflight_world import World, blank, existing
 
@@ -48,9 +48,20 @@ OWNERS = [{"secondary": {"type": "vxlanTunnelAddress"}}, {"secondary": {"namespa
 BLOCK = {"spec": {"cidr": "10.244.1.64/26", "allocations": [0, None, 1], "attributes": OWNERS}}
 
 
-def rows(pods: list[dict[str, Any]], blocks: list[dict[str, Any]]) -> list[tuple[str, str]]:
-    answers = {subject.ALL_PODS: {"items": pods}, subject.BLOCKS: {"items": blocks}}
-    return [(row.status, row.found) for row in subject.check_calico_addresses(pods, answers.__getitem__)]
+def cluster(pods: list[dict[str, Any]]) -> FakeApi:
+    return FakeApi().add("/api/v1/namespaces/app/pods", *pods).on("GET */kube-system/pods", pods[:1])
+
+
+def rows(pods: list[dict[str, Any]], *blocks: list[dict[str, Any]]) -> list[tuple[str, str]]:
+    api = cluster(pods).on("GET */ipamblocks", *blocks)
+    api.page_size = 1
+    return [(row.status, row.found) for row in subject.check_calico_addresses(api)]
+
+
+def test_a_pod_that_starts_or_stops_during_the_listing_is_not_reported() -> None:
+    empty = {"spec": {**BLOCK["spec"], "allocations": [0]}}
+    for before, after in ((empty, BLOCK), (BLOCK, empty)):
+        assert rows([pod("a", "10.244.1.66")], [before], [after]) == [("ok", "each is recorded")]
 
 
 def test_pods_whose_address_is_free_or_anothers_are_named() -> None:
@@ -61,13 +72,12 @@ def test_pods_whose_address_is_free_or_anothers_are_named() -> None:
 
 
 def test_other_networks_and_other_ipam_plugins_are_not_checked() -> None:
-    assert subject.check_calico_addresses([{"metadata": {}}], pytest.fail) == []
+    api = cluster([{"metadata": {"name": "coredns"}}])
+    assert (subject.check_calico_addresses(api), len(api.requests)) == ([], 1)
     assert rows([pod("a", "10.244.1.65")], []) == []
 
 
 @pytest.mark.parametrize(("status", "expected"), [(404, []), (503, ["warn"])])
 def test_an_api_error_fails_no_verification(status: int, expected: list[str]) -> None:
-    def get(_path: str) -> dict[str, Any]:
-        raise ApiError("The request failed", status=status)
-
-    assert [row.status for row in subject.check_calico_addresses([pod("a", "10.244.1.65")], get)] == expected
+    api = cluster([pod("a", "10.244.1.65")]).on("GET */ipamblocks", reply(status))
+    assert [row.status for row in subject.check_calico_addresses(api)] == expected
