@@ -162,7 +162,7 @@ rows:
     check:
       description: Name of the check, one of C(nodes), C(zones), C(leases), C(api), C(probe pods), C(pod network),
         C(service), C(dns), C(add-ons), C(webhooks), C(drills), C(tokens), C(kubeadm-certs), C(api latency),
-        C(pod startup), C(endpoint name), or one of O(diagnosis).
+        C(pod startup), C(endpoint name), C(search domains), or one of O(diagnosis).
       type: str
     subject:
       description: The node or address that was checked, or all nodes if the check passed.
@@ -235,6 +235,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.cluster_heal
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.endpoint_name import check_endpoint_name
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.kubelet_api import KubeletProbe
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_manifests import START_SECONDS, ProbeSpec
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_search import WildcardSearch
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_workload import probe_workload
 
 
@@ -268,6 +270,12 @@ def read_once(clients: ApiClients, expected: ExpectedCluster, depth: str) -> lis
     return check_upstream_dns(clients.new_client()) if depth == causes.FULL else []
 
 
+def start_search(probe: probe_pods.ProbePods) -> WildcardSearch:
+    search = WildcardSearch(probe.connect, probe.spec)
+    search.start(probe.network.resolving_pods)
+    return search
+
+
 def check_name(clients: ApiClients, url: str, checks: cluster.ClusterChecks) -> list[Row]:
     """A client may try any address of the name first, so each one gets a request."""
     parts = urlsplit(url)
@@ -290,10 +298,11 @@ def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     elif params["probe_pods"]:
         namespace = f"quorum-verify-{secrets.token_hex(4)}"
         at_once = max(1, params["pods_at_once"])
-        spec = probe_pods.ProbeSpec(
-            namespace, params["image"], params["dns_domain"], at_once, is_full, params["external_name"]
+        start_seconds = min(START_SECONDS, params["timeout"] / 2)
+        spec = ProbeSpec(
+            namespace, params["image"], params["dns_domain"], at_once, is_full, params["external_name"], start_seconds
         )
-        probe = probe_pods.ProbePods(clients.new_client, spec)
+        probe = probe_pods.ProbePods(clients.new_client, spec, required=params["joined"])
         with contextlib.suppress(ApiError, UnreachableError):
             deleted = old_probes.delete_old_namespaces(clients.client(), clients.now())
             notes += [f"probe pods: deleted {name}, which an interrupted run left behind" for name in deleted]
@@ -324,12 +333,16 @@ def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
         checks.turn = secrets.randbelow(1 << 30)
     try:
         result = cluster.wait_until_settled(checks.run_checks, time.monotonic, time.sleep, params["timeout"])
+        search = start_search(probe) if probe and (is_full or params["external_name"]) else None
         rows = result.rows + (read_once(clients, expected, params["diagnosis"]) if checks.nodes else [])
         # This reads every pod, which is too slow for a caller that does not wait, such as status.
         if checks.nodes and params["timeout"] and params["diagnosis"] != causes.NONE:
             rows += check_calico_addresses(clients.client())
         rows += check_name(clients, params["name_url"], checks)
         rows += measure(clients, probe) if params["performance"] and checks.nodes else []
+        if search:
+            rows += search.rows()
+            notes += search.notes
     finally:
         if probe is not None:
             probe.close(clients.persistent_client())

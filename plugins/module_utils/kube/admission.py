@@ -9,8 +9,13 @@ import re
 
 from ..common.next_steps import RUN_THIS_AGAIN, NextStep
 
-# These match ValidatingAdmissionPolicy, webhooks, Pod Security and ResourceQuota, whose status codes vary.
-_DENIAL = re.compile(r"denied request|denied the request|violates PodSecurity|(?:exceeded|failed) quota")
+# These match ValidatingAdmissionPolicy, webhooks, Pod Security, ImagePolicyWebhook, PodNodeSelector and
+# PodTolerationRestriction, whose status codes vary.
+_DENIAL = re.compile(
+    r"denied request|denied the request|violates PodSecurity|denied one or more images"
+    r"|conflicts? with its (?:namespace|cluster) "
+)
+_LIMITS = re.compile(r"(?:exceeded|failed|insufficient) quota|imum \S+ usage per |limit to request ratio per ")
 NEXT_STEP = NextStep(
     "An admission policy denies this request. Exempt the object from the policy, then ", RUN_THIS_AGAIN
 )
@@ -18,4 +23,9 @@ NEXT_STEP = NextStep(
 
 def is_denial(message: str) -> bool:
     """Whether admission control denied the request. An unresponsive webhook is a fault, not a denial."""
-    return bool(_DENIAL.search(message))
+    return bool(_DENIAL.search(message)) or is_over_limits(message)
+
+
+def is_over_limits(message: str) -> bool:
+    """Whether a ResourceQuota or a LimitRange denied the request."""
+    return bool(_LIMITS.search(message))

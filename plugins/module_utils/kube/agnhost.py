@@ -52,9 +52,11 @@ def pod_spec(server: dict[str, Any]) -> dict[str, Any]:
 def network_policy(namespace: str) -> tuple[str, dict[str, Any]]:
     """Return an API path and a NetworkPolicy that limits /dial to the namespace and DNS.
 
-    Ingress stays open: requests come through the API server's proxy, which no portable policy can select.
+    It allows all ingress, which a default-deny policy would block: requests come through the API server's proxy, which
+    no portable policy can select.
     """
     dns = [{"protocol": protocol, "port": 53} for protocol in ("UDP", "TCP")]
-    spec = {"podSelector": {}, "policyTypes": ["Egress"], "egress": [{"to": [{"podSelector": {}}]}, {"ports": dns}]}
+    egress = [{"to": [{"podSelector": {}}]}, {"ports": dns}]
+    spec = {"podSelector": {}, "policyTypes": ["Ingress", "Egress"], "ingress": [{}], "egress": egress}
     policy = {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "egress"}}
     return f"/apis/networking.k8s.io/v1/namespaces/{namespace}/networkpolicies", {**policy, "spec": spec}

@@ -126,6 +126,7 @@ LAYERS = (
     Layer("coredns", (), ("dns", "upstream dns")),
     Layer("service", ("dns",), ADDONS),
     Layer("dns", (), ("upstream dns", "add-on proofs")),
+    Layer("search domains", (), ("upstream dns",)),
     Layer("upstream dns"),
     Layer("kubelet api"),
     Layer("add-ons"),

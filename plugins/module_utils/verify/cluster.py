@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from typing import Any
@@ -15,6 +15,7 @@ from ..common.report_rows import Row
 from ..common.urls import https_url
 from ..errors import ApiError, InputError, UnreachableError
 from ..kube.bootstrap_tokens import SECRET_PREFIX, public_part
+from ..kube.client import KubeApi
 from ..kube.node import Node, read_node
 from ..kube.node_heartbeat import LEASES
 from .addons import ANY_RECORD, DEPLOYMENTS, check_addons
@@ -34,7 +35,8 @@ from .kubelet_csr import CSRS, check_serving_certificates
 from .last_drill import CONFIG_MAP, check_last_drill, parse_history
 from .leftovers import check_leases, fail_removed
 from .nodes import check_nodes, check_zones, lacks_network
-from .probe_pods import ProbeApi, ProbePods, choose_nodes
+from .probe_errors import CHECK as PROBE_CHECK
+from .probe_pods import ProbePods, choose_nodes
 from .static_pods import check_api_versions
 from .webhooks import check_webhooks
 
@@ -54,7 +56,7 @@ CheckReadyz = Callable[[str, str], ReadyzResponse]
 class ClusterChecks:
     """All checks that need only the API."""
 
-    connect: Callable[[], ProbeApi]
+    connect: Callable[[], KubeApi]
     check_readyz: CheckReadyz
     expected: ExpectedCluster
     vip_url: str
@@ -75,17 +77,17 @@ class ClusterChecks:
     def run_checks(self, elapsed: float) -> list[Row]:
         try:
             api = self.connect()
-            node_objects = api.get("/api/v1/nodes").get("items") or []
+            node_objects = api.list("/api/v1/nodes")
             self.nodes = tuple(map(read_node, node_objects))
-            tokens = [parse_token(raw) for raw in api.get(TOKENS).get("items") or []]
+            tokens = [parse_token(raw) for raw in api.list(TOKENS)]
             certs = _find(api, CERTS) is not None
             drills = parse_history(_find(api, CONFIG_MAP))
-            requests = api.get(CSRS).get("items") or []
-            deployments = api.get(DEPLOYMENTS).get("items") or []
+            requests = api.list(CSRS)
+            deployments = api.list(DEPLOYMENTS)
             if not self.report_addons:
                 self.has_addons = bool(deployments or api.get(ANY_RECORD).get("items"))
-            dns = api.get(PODS).get("items") or []
-            leases = [str(raw["metadata"]["name"]) for raw in api.get(LEASES).get("items") or []]
+            dns = api.list(PODS)
+            leases = [str(raw["metadata"]["name"]) for raw in api.list(LEASES)]
         except (ApiError, UnreachableError) as exc:
             step = exc.next_step or "Check the API servers and the load balancers"
             row = Row("api", exc.where or "cluster", "fail", f"{exc.what}: {exc.found}", step, SHORT_PATIENCE_SECONDS)
@@ -93,10 +95,10 @@ class ClusterChecks:
         rows = check_nodes(self.nodes, self.expected) + check_zones(self.nodes, self.expected) + self._apis()
         rows = fail_removed(rows + check_leases(leases, [node.name for node in self.nodes]), self.expected.absent)
         rows += check_serving_certificates(requests, self.expected.nodes)
-        rows += check_cloud_provider(self.nodes, dns)
-        rows += [] if blocks_dns(self.nodes, dns) else self._probes(elapsed)
+        rows += check_cloud_provider(self._own_nodes(), dns)
+        rows += [] if blocks_dns(self._own_nodes(), dns) else self._probes(elapsed)
         rows += self.diagnose(node_objects)
-        rows += check_dns(dns, self.nodes)
+        rows += check_dns(dns, self._own_nodes())
         rows += check_addons(self.expected.addons, deployments, self._ask) if self.report_addons else []
         rows += check_webhooks(api.get)
         rows += check_last_drill(drills, self.now())
@@ -122,17 +124,26 @@ class ClusterChecks:
         return ""
 
     def _probes(self, elapsed: float) -> list[Row]:
-        without_network = not self.expected.pod_network and any(lacks_network(node.reason) for node in self.nodes)
-        if self.probe is None or without_network:
+        # Other nodes, such as virtual or Windows nodes, may be unable to run the pod.
+        own = self._own_nodes()
+        without_network = not self.expected.pod_network and any(lacks_network(node.reason) for node in own)
+        if self.probe is None or not self.sample or without_network:
             return []
         late = elapsed >= LATE_SECONDS
         present = {node.name for node in self.nodes}
         ready = {node.name for node in self.nodes if node.ready}
         if not late and not present.issuperset(self.joined or self.expected.nodes):
             return []
-        candidates = [node for node in self.nodes if node.ready or not late]
-        chosen = choose_nodes(candidates, self.expected.control_planes, self.sample, self.joined, self.turn)
-        return self.probe.rows(chosen, ready, late)
+
+        def choose(excluded: Collection[str]) -> list[str]:
+            candidates = [node for node in own if (node.ready or not late) and node.name not in excluded]
+            return choose_nodes(candidates, self.expected.control_planes, self.sample, self.joined, self.turn)
+
+        return self.probe.rows(choose, ready, late)
+
+    def _own_nodes(self) -> list[Node]:
+        known = set(self.expected.nodes)
+        return [node for node in self.nodes if node.name in known]
 
 
 @dataclass(frozen=True)
@@ -162,7 +173,7 @@ class CheckProgress:
 
     def may_recover(self, row: Row, elapsed: float) -> bool:
         """Whether waiting may help."""
-        if row.status == "warn" and row.check == CLOUD_CHECK:
+        if row.status == "warn" and row.check in (CLOUD_CHECK, PROBE_CHECK):
             return elapsed < row.patience
         if row.status != "fail" or row.patience <= 0:
             return False
@@ -203,7 +214,7 @@ def parse_token(raw: Mapping[str, Any]) -> BootstrapTokenStatus:
     return BootstrapTokenStatus(token_id, description, expires.timestamp() if expires else None)
 
 
-def _find(api: ProbeApi, path: str) -> dict[str, Any] | None:
+def _find(api: KubeApi, path: str) -> dict[str, Any] | None:
     """Return the object, or None if it does not exist."""
     try:
         return api.get(path)

@@ -19,7 +19,7 @@ from .repairs import RESTART_DNS
 PODS = "/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dkube-dns"
 # CoreDNS logs a failed exchange like this: "plugin/errors: 2 example.com. A: read udp SOURCE->UPSTREAM: i/o timeout".
 _FORWARD_ERROR = re.compile(r"plugin/errors: \d+ \S+ \w+: (?:read|write|dial) (?:udp|tcp) (?:\S+->)?(\S+): .*")
-_IGNORED = re.compile(r" HINFO: .*i/o timeout")
+_IGNORED = re.compile(r" HINFO: .*i/o timeout|quorum-verify-")
 UPSTREAM_STEP = NextStep(
     Manual("Make the upstream server reachable from pods, or correct the nodes' /etc/resolv.conf"),
     ", then ",
@@ -42,6 +42,7 @@ def check_dns(pods: Sequence[Mapping[str, Any]], nodes: Sequence[Node]) -> list[
 def check_forwarding(log: str) -> list[Row]:
     """Only a warning: the log describes the past, and an air-gapped cluster needs no upstream server."""
     # CoreDNS looks for loops with an HINFO query when it starts, and some working servers ignore that.
+    # The lookups of verify itself do not show that an application needs the upstream server.
     errors = "\n".join(line for line in log.splitlines() if _FORWARD_ERROR.search(line) and not _IGNORED.search(line))
     upstreams = sorted(set(_FORWARD_ERROR.findall(errors)))
     if not upstreams:

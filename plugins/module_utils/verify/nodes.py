@@ -23,7 +23,9 @@ def check_nodes(nodes: Sequence[Node], expected_cluster: ExpectedCluster) -> lis
     concerned = [name for name in expected_cluster.nodes if name not in others]
     rows = [row for name in concerned for row in _check_node(name, by_name.get(name), f"v{expected_cluster.version}")]
     # Once a node is Ready, the user has installed a pod network, and every node needs it.
-    if not (expected_cluster.pod_network or any(node.ready for node in nodes)):
+    if not (
+        expected_cluster.pod_network or any(by_name[name].ready for name in expected_cluster.nodes if name in by_name)
+    ):
         rows = list(map(_without_network, rows))
     if not has_failed(rows) and all(by_name[name].ready for name in concerned):
         rows.insert(0, Row("nodes", names(concerned), "ok", f"{len(concerned)} Ready at v{expected_cluster.version}"))

@@ -9,9 +9,9 @@ from collections.abc import Sequence
 from urllib.parse import urlencode
 
 from ..common.times import parse_time
+from ..kube.client import KubeApi
 from ..kube.drain_plan import PROBE_LABEL as LABEL
-from .probe_manifests import Object
-from .probe_pods import NAMESPACES, ProbeApi
+from .probe_manifests import NAMESPACES, Object
 
 # Seconds after which the namespace of an interrupted run is deleted.
 LEFTOVER_SECONDS = 600
@@ -29,7 +29,7 @@ def old_namespaces(namespaces: Sequence[Object], now: float) -> list[str]:
     return old
 
 
-def delete_old_namespaces(api: ProbeApi, now: float) -> list[str]:
+def delete_old_namespaces(api: KubeApi, now: float) -> list[str]:
     """Delete what interrupted runs left behind."""
     found = api.get(f"{NAMESPACES}?{urlencode({'labelSelector': LABEL + '=probe'})}").get("items") or []
     old = old_namespaces(found, now)

@@ -13,7 +13,8 @@ from ..common.next_steps import NextStep, Playbook, Shell
 from ..common.report_rows import Row, counted, names
 from ..common.times import parse_time
 from ..errors import ApiError, UnreachableError
-from .probe_pods import NAMESPACES, ProbeApi
+from ..kube.client import KubeApi
+from .probe_manifests import NAMESPACES
 
 API_CHECK, PODS_CHECK = "api latency", "pod startup"
 API_TARGET_MS, POD_TARGET_SECONDS = 500, 5
@@ -33,7 +34,7 @@ def percentile(values: Sequence[float], percent: int) -> float:
     return sorted(values)[math.ceil(len(values) * percent / 100) - 1]
 
 
-def measure_api(api: ProbeApi, clock: Callable[[], float]) -> list[float]:
+def measure_api(api: KubeApi, clock: Callable[[], float]) -> list[float]:
     """Time consecutive requests, in milliseconds. The first is not counted, because it opens the connection."""
     api.get(PATH)
     durations: list[float] = []
@@ -45,7 +46,7 @@ def measure_api(api: ProbeApi, clock: Callable[[], float]) -> list[float]:
     return durations
 
 
-def check_api_latency(api: ProbeApi, endpoint: str, clock: Callable[[], float]) -> list[Row]:
+def check_api_latency(api: KubeApi, endpoint: str, clock: Callable[[], float]) -> list[Row]:
     try:
         durations = measure_api(api, clock)
     except (ApiError, UnreachableError) as exc:
@@ -73,7 +74,7 @@ def startup_seconds(pods: Iterable[Mapping[str, Any]]) -> dict[str, int]:
     return found
 
 
-def check_pod_startup(api: ProbeApi, namespace: str) -> list[Row]:
+def check_pod_startup(api: KubeApi, namespace: str) -> list[Row]:
     """Like the Kubernetes SLO, this leaves out image pulls. Other checks report pods that did not start."""
     try:
         pods = api.get(f"{NAMESPACES}/{namespace}/pods").get("items") or []

@@ -12,19 +12,22 @@ from ..kube.admission import is_denial
 from .checks import SHORT_PATIENCE_SECONDS
 
 CHECK = "probe pods"
+EXEMPT = NextStep(
+    "Exempt the namespaces quorum-verify-* from the admission policy",
+    OR,
+    ", or ",
+    SetVariable("verify_probe_pods", value=False).saying("set verify_probe_pods: false"),
+)
+
+
+def untested_row(subject: str, reason: str, step: str) -> Row:
+    return Row(CHECK, subject, "warn", f"DNS, Services and the pod network were not tested: {reason}", step)
 
 
 def error_row(namespace: str, error: KubeadmError) -> Row:
     """Treat an admission denial as a warning. It is not a cluster fault and should not fail a completed run."""
     if is_denial(error.found):
-        found = f"DNS, Services and the pod network were not tested: {error.found}"
-        step = NextStep(
-            "Exempt the namespaces quorum-verify-* from the admission policy",
-            OR,
-            ", or ",
-            SetVariable("verify_probe_pods", value=False).saying("set verify_probe_pods: false"),
-        )
-        return Row(CHECK, namespace, "warn", found, step)
+        return untested_row(namespace, error.found, EXEMPT)
     found = error.found or error.what
     return Row(CHECK, namespace, "fail", found, rejection_step(found), SHORT_PATIENCE_SECONDS)
 
@@ -40,8 +43,7 @@ def is_optional_image(image: str) -> bool:
 
 
 def missing_image_row(image: str, nodes: str) -> Row:
-    found = f"DNS, Services and the pod network were not tested: {image} cannot be pulled"
-    return Row(CHECK, nodes, "warn", found, missing_image_step(image, nodes))
+    return untested_row(nodes, f"{image} cannot be pulled", missing_image_step(image, nodes))
 
 
 def rejection_step(message: str) -> str:

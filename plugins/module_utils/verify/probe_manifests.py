@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlencode
 
@@ -13,11 +14,27 @@ from ..kube.drain_plan import PROBE_LABEL as LABEL
 
 Object = dict[str, Any]
 
+NAMESPACES = "/api/v1/namespaces"
 PORT = agnhost.PORT
+# After this time, the pods that run are tested without those that are still starting.
+START_SECONDS = 10.0
 SERVICE = "probe"
 WORKLOAD = "workload"
 WORKLOAD_SELECTOR = urlencode({"labelSelector": f"{LABEL}={WORKLOAD}"})
 PROBE_SELECTOR = urlencode({"labelSelector": f"{LABEL}=probe"})
+
+
+@dataclass(frozen=True)
+class ProbeSpec:
+    """Settings for the probe pods."""
+
+    namespace: str
+    image: str
+    dns_domain: str = "cluster.local"
+    at_once: int = 6  # how many pods may start or terminate at the same time
+    large_packets: bool = False
+    external_name: str = ""  # a name outside the cluster that must resolve
+    start_seconds: float = START_SECONDS
 
 
 def namespace_object(name: str) -> Object:
@@ -45,6 +62,15 @@ def pod_object(name: str, node: str, image: str) -> Object:
         "restartPolicy": "Always",
     }
     return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "labels": {LABEL: "probe"}}, "spec": spec}
+
+
+def resolver_pod_object(name: str, node: str, image: str) -> Object:
+    """A pod that logs the resolv.conf that pods get on this node. Its label keeps it out of the Service."""
+    pod = pod_object(name, node, image)
+    pod["metadata"]["labels"] = {LABEL: "resolver"}
+    pod["spec"]["restartPolicy"] = "Never"
+    pod["spec"]["containers"][0]["args"] = ["mounttest", "--file_content=/etc/resolv.conf"]
+    return pod
 
 
 def deployment_object(image: str) -> Object:

@@ -16,24 +16,31 @@ from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.report_rows import Row
 from ..errors import ApiError, UnreachableError
 from ..kube.admission import is_denial
+from ..kube.client import KubeApi
 from ..kube.node import condition
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS
 from .probe_errors import rejection_step
-from .probe_manifests import WORKLOAD, WORKLOAD_SELECTOR, deployment_object
-from .probe_pods import NAMESPACES, ProbeApi, ProbeSpec
+from .probe_limits import fitted, read_limits
+from .probe_manifests import NAMESPACES, WORKLOAD, WORKLOAD_SELECTOR, ProbeSpec, deployment_object
 
 Object = Mapping[str, Any]
 
 
-def probe_workload(api: ProbeApi, spec: ProbeSpec) -> Row:
+def probe_workload(api: KubeApi, spec: ProbeSpec) -> Row:
     """One round, in the namespace of the probe pods."""
     deployments = f"/apis/apps/v1/namespaces/{spec.namespace}/deployments"
     try:
-        listed = api.get(deployments).get("items") or [api.create(deployments, deployment_object(spec.image))]
-        pods = api.get(f"{NAMESPACES}/{spec.namespace}/pods?{WORKLOAD_SELECTOR}").get("items") or []
+        listed = api.get(deployments).get("items") or [api.create(deployments, _deployment(api, spec))]
+        pods = api.list(f"{NAMESPACES}/{spec.namespace}/pods?{WORKLOAD_SELECTOR}")
     except (ApiError, UnreachableError) as exc:
         return _rejected(exc.found or exc.what)
     return check_workload(listed[0], pods)
+
+
+def _deployment(api: KubeApi, spec: ProbeSpec) -> dict[str, Any]:
+    deployment = deployment_object(spec.image)
+    deployment["spec"]["template"] = fitted(deployment["spec"]["template"], read_limits(api, spec.namespace))
+    return deployment
 
 
 def check_workload(deployment: Object, pods: Sequence[Object]) -> Row:

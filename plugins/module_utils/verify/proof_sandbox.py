@@ -17,8 +17,7 @@ from ..kube.drain_plan import PROBE_LABEL
 from ..kube.pod_templates import field_at
 from .checks import SHORT_PATIENCE_SECONDS
 from .probe_errors import missing_image_step
-from .probe_manifests import Object, namespace_object
-from .probe_pods import NAMESPACES
+from .probe_manifests import NAMESPACES, Object, namespace_object
 from .proof_steps import Obstacle
 
 WEB = "web"

@@ -24,7 +24,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks impor
     check_api_servers,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.nodes import check_nodes
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_pods import NO_NETWORK
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_status import NO_NETWORK
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.parse import CertificateParser
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_report import (
     check_cluster,

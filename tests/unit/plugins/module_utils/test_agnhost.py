@@ -28,3 +28,8 @@ def test_egress_is_limited_to_the_namespace_and_dns_before_a_pod_starts() -> Non
     inside, dns = WORKLOAD["NetworkPolicy"]["spec"]["egress"]
     assert inside == {"to": [{"podSelector": {}}]}
     assert {port["port"] for port in dns["ports"]} == {53}
+
+
+def test_ingress_is_allowed_next_to_a_default_deny_policy() -> None:
+    spec = WORKLOAD["NetworkPolicy"]["spec"]
+    assert (spec["policyTypes"], spec["ingress"]) == (["Ingress", "Egress"], [{}])

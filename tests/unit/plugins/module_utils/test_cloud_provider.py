@@ -12,7 +12,8 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import UNINITIALIZED, read_node
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.kubelet import check_cloud_provider
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import cloud
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_pods import ProbePods, ProbeSpec
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_manifests import ProbeSpec
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_pods import ProbePods
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
 from tests.unit.plugins.module_utils.test_verify_cluster import NODES, api_with, checks, settle
 from tests.unit.preflight_world import World

@@ -20,7 +20,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks impor
     ExpectedCluster,
     ReadyzResponse,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_pods import ProbePods, ProbeSpec
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_manifests import ProbeSpec
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_pods import ProbePods
 from tests.unit.doubles.api import FakeApi
 from tests.unit.doubles.clock import FakeClock
 
@@ -204,8 +205,8 @@ def test_an_unreachable_api_is_one_row_and_the_servers_are_still_checked(lost: E
 class Seen(ProbePods):
     """Records the nodes on which probe pods would start."""
 
-    def rows(self, chosen: Any, ready: Any, late: bool) -> list[Row]:
-        self.called = (list(chosen), set(ready), late)
+    def rows(self, choose: Any, ready: Any, late: bool) -> list[Row]:
+        self.called = (choose(()), set(ready), late)
         return [well("probe pods")]
 
 
@@ -233,3 +234,8 @@ def test_a_node_that_never_becomes_ready_gets_no_pod_later_on() -> None:
 def test_a_node_that_has_joined_is_probed_without_waiting_for_others() -> None:
     assert probed([NODES[0], NODES[2]], 0, "w1") == (["w1", "cp1"], {"cp1", "w1"}, False)
     assert probed(NODES[:2], 0, "w1") is None
+
+
+@pytest.mark.parametrize("ready", [True, False])
+def test_a_node_outside_the_inventory_gets_no_pod(ready: bool) -> None:
+    assert probed([*NODES, node("virtual", "192.0.2.99", ready)], 0)[0] == ["cp1", "w1", "cp2"]
