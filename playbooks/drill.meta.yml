@@ -20,7 +20,7 @@ argument_specs:
         description: The failure to inject. Start with V(api_server).
         type: str
         required: true
-        choices: [api_server, control_plane, load_balancer, worker_drained, worker_lost, ingress]
+        choices: [api_server, control_plane, load_balancer, worker_drained, worker_lost, ingress, partition]
         metavar: NAME
       confirm:
         description: The cluster name, C(kube_cluster_name), as confirmation. Not needed with C(--check).

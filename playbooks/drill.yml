@@ -84,13 +84,14 @@
         state: checked
         skip: "{{ lookup('quorum.kubeadm.option', 'addon_gates_skip') | quorum.kubeadm.as_list }}"
       register: __addon_gates
-      when: lookup('quorum.kubeadm.option', 'drill') in ['worker_drained', 'worker_lost', 'ingress']
+      when: lookup('quorum.kubeadm.option', 'drill') in ['worker_drained', 'worker_lost', 'ingress', 'partition']
       delegate_to: "{{ kube_api_via }}"
       run_once: true
 
     - name: Plan | Read the failover settings, and look for unfinished operations
       quorum.kubeadm.drill_failure:
         state: queried
+        drill: "{{ lookup('quorum.kubeadm.option', 'drill') }}"
       register: __drill_machine
       when: inventory_hostname in __drill_scope.machines + [__drill_ingress.ingress.node | default('')]
       ignore_unreachable: true
@@ -226,6 +227,8 @@
             drill: "{{ __drill_plan.drill }}"
             node: "{{ inventory_hostname }}"
             seconds: "{{ __drill_plan.armed_seconds }}"
+            peers: "{{ __drill.partition.peers }}"
+            ssh_ports: "{{ __drill.partition.ssh_ports }}"
             endpoints: "{{ __cluster.api_urls }}"
             program: "{{ lookup('quorum.kubeadm.host_program', 'drills.end_main') }}"
           register: __drill_started

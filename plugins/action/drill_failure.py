@@ -11,5 +11,13 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.run_lock_gu
 
 
 class ActionModule(FencedModule):
+    def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
+        result = super().run(tmp, task_vars)
+        network = (result.get("machine") or {}).get("network")
+        if network and self._connection.transport == "local":
+            # Any SSH session that the module has found is the operator's login to the controller.
+            network.update(ssh_client="", ssh_port=0)
+        return result
+
     def refused(self) -> dict[str, Any]:
         return super().refused() if self._task.args.get("state") == "started" else {}

@@ -27,7 +27,7 @@ options:
   drill:
     description: The drill to run. Required for V(started).
     type: str
-    choices: [api_server, control_plane, load_balancer, worker_drained, worker_lost, ingress]
+    choices: [api_server, control_plane, load_balancer, worker_drained, worker_lost, ingress, partition]
   node:
     description: Name of the host. Required for V(started).
     type: str
@@ -39,6 +39,16 @@ options:
     description: API server URLs, used to uncordon the node after V(worker_drained).
     type: list
     elements: str
+    default: []
+  peers:
+    description: The IP addresses that V(partition) cuts the host off from.
+    type: list
+    elements: str
+    default: []
+  ssh_ports:
+    description: The TCP ports that V(partition) leaves open.
+    type: list
+    elements: int
     default: []
   program:
     description:
@@ -76,6 +86,7 @@ machine:
   description:
     - C(running) is the drill in progress. C(operation) and C(stopped_pods) describe what an interrupted playbook left
       behind. C(settings) holds the failover settings of HAProxy, keepalived and etcd.
+    - With O(drill=partition), C(network) has C(ssh_client), C(ssh_port) and C(nft_problem).
   returned: O(state=queried)
   type: dict
 """
@@ -88,9 +99,14 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Shell
-from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import DRILLS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import DRILLS, PARTITION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.failure import DrillRunner
-from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.host import DrillHost, read_machine
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.host import (
+    DrillHost,
+    read_machine,
+    read_partition_support,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.partition_rules import Partition
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.rollback import SERVICE, STATE, ArmedDrill
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
@@ -104,9 +120,10 @@ LOG_LINES = 10
 
 def start(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
     armed = ArmedDrill(params["drill"], params["node"], params["seconds"], tuple(params["endpoints"]))
+    partition = Partition(tuple(params["peers"]), tuple(params["ssh_ports"])) if armed.drill.partitioned else None
     if effects:
         with operation(LOCK_SECONDS):
-            DrillRunner(DrillHost()).start(armed, base64.b64decode(params["program"]))
+            DrillRunner(DrillHost()).start(armed, base64.b64decode(params["program"]), partition)
     steps = [f"end the drill on {armed.node} after {armed.seconds} s and at boot", armed.drill.failure]
     return {"changed": True, "steps": steps}
 
@@ -137,6 +154,8 @@ def main() -> None:
             "node": {"type": "str"},
             "seconds": {"type": "int", "default": 70},
             "endpoints": {"type": "list", "elements": "str", "default": []},
+            "peers": {"type": "list", "elements": "str", "default": []},
+            "ssh_ports": {"type": "list", "elements": "int", "default": []},
             "program": {"type": "str"},
             "timeout": {"type": "int", "default": 120},
         },
@@ -149,7 +168,10 @@ def main() -> None:
             module.exit_json(**start(params, effects=effects))
         if params["state"] == "ended":
             module.exit_json(**end(Host(), params["timeout"], effects=effects))
-        module.exit_json(changed=False, machine=read_machine(Host(), StaticPodHost()))
+        machine = read_machine(Host(), StaticPodHost())
+        if params["drill"] == PARTITION:
+            machine["network"] = read_partition_support(Host())
+        module.exit_json(changed=False, machine=machine)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
 

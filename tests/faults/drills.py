@@ -13,8 +13,9 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import DRILLS, INGRESS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import DRILLS, INGRESS, PARTITION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.rollback import STATE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.owned import DRILL_TABLE
 from lab import faults
 from lab.errors import LabError
 from lab.settings import CHECKOUT
@@ -29,8 +30,9 @@ from tests.monitoring.browser import pictures
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
 CPUS = 1.0
 ROUNDS = 5
-# The ingress drill needs add-ons, so it is part of their campaign.
-NAMES = [name for name in DRILLS if name != INGRESS]
+# The ingress drill needs add-ons, so it is part of their campaign. The partition drill comes last, because the stored
+# results are merged by their numbers.
+NAMES = [name for name in DRILLS if name not in (INGRESS, PARTITION)]
 DRILL = "playbooks/drill.yml"
 REPORTS = CHECKOUT / ".build" / "drills"
 ALLOWED = ("-e", "kube_drill_allowed=true", "-e", "confirm=kubernetes")
@@ -95,6 +97,8 @@ class DrillCampaign:
         # Interleave the drills, so that changes in machine load affect them equally.
         parts += [partial(self.drill, name=name) for _round in range(ROUNDS) for name in NAMES]
         parts += [partial(self.killed, name=name, power=power) for power in (False, True) for name in ALONE]
+        parts += [partial(self.drill, name=PARTITION)] * ROUNDS
+        parts += [partial(self.killed, name=PARTITION, power=power) for power in (False, True)]
         for number, part in enumerate(parts, 1):
             if not self.only or number in self.only:
                 yield part(number)
@@ -136,7 +140,7 @@ class DrillCampaign:
 
     def killed(self, number: int, name: str, *, power: bool = False) -> DrillRun:
         """Kill the controller, so that nothing tells the machine to stop the drill."""
-        hosts = {"control_plane": "cp3", "worker_lost": WORKER}
+        hosts = {"control_plane": "cp3", PARTITION: "cp3", "worker_lost": WORKER}
         host = hosts.get(name) or self.site.cluster.vip_holders(["lb1", "lb2"])[0]
         what = REBOOTED if power else KILLED
         options = ("-e", f"drill={name}", "-e", f"nodes={host}", *FEW_REQUESTS)
@@ -160,6 +164,11 @@ class DrillCampaign:
 
     def has_ended(self, host: str) -> bool:
         try:
-            return self.site.on(host, "sh", "-c", f"test -e {STATE} || echo ended") == "ended"
+            return (
+                self.site.on(
+                    host, "sh", "-c", f"test -e {STATE} || nft list table {DRILL_TABLE} 2>/dev/null || echo ended"
+                )
+                == "ended"
+            )
         except LabError:  # still booting
             return False

@@ -12,7 +12,7 @@ from ..kubeadm.static_pods import API, COMPONENTS
 CONTROL_PLANE, LOAD_BALANCER, WORKER = "control_plane", "load_balancer", "worker"
 # A worker or a control plane.
 NODE = "node"
-INGRESS = "ingress"
+INGRESS, PARTITION = "ingress", "partition"
 MIN_SECONDS, MAX_SECONDS = 10, 300
 
 
@@ -40,11 +40,12 @@ class Drill:
     drained: bool = False
     # Whether all pods are cut off from the network and killed, so that clients see a power loss.
     kills_all_pods: bool = False
+    partitioned: bool = False
 
     @property
     def stops_etcd(self) -> bool:
-        """Whether the drill stops a stacked etcd member."""
-        return self.pods_stay_stopped or self.kills_all_pods
+        """Whether the drill stops or isolates a stacked etcd member."""
+        return self.pods_stay_stopped or self.kills_all_pods or self.partitioned
 
 
 DRILLS = {
@@ -101,6 +102,14 @@ DRILLS = {
             70,
             services=(KilledService("kubelet.service"), KilledService("containerd.service")),
             kills_all_pods=True,
+        ),
+        Drill(
+            PARTITION,
+            CONTROL_PLANE,
+            "the host keeps running, but drops its traffic to and from the cluster's other machines",
+            "the drill's nftables table is deleted",
+            60,
+            partitioned=True,
         ),
     )
 }

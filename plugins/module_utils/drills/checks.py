@@ -18,6 +18,7 @@ from ..etcd.control_plane_check import MIN_BACKENDS, ControlPlane, check_take_do
 from ..etcd.quorum import Cluster, check_restart, voter_counts
 from .catalog import CONTROL_PLANE, LOAD_BALANCER, NODE, WORKER, Drill
 from .ingress import IngressFacts
+from .partition import PartitionFacts
 
 VERIFY = Playbook("verify")
 
@@ -66,6 +67,7 @@ class DrillFacts:
     ingress: IngressFacts | None = None
     # The `closed` result of addon_gate.
     closed_gates: Sequence[Mapping[str, str]] = ()
+    partition: PartitionFacts | None = None
 
     @property
     def etcd_leader(self) -> str:
@@ -75,7 +77,7 @@ class DrillFacts:
 def check_cluster(drill: Drill, host: str, facts: DrillFacts) -> list[Row]:
     """Run all checks. Each reason to refuse the drill is a row with the status `fail`."""
     on_control_plane = any(plane.name == host for plane in facts.control_planes)
-    gates = _gates(facts) if drill.role in (WORKER, NODE) else []
+    gates = _gates(facts) if drill.role in (WORKER, NODE) or drill.partitioned else []
     if drill.role == NODE and on_control_plane:
         drill = replace(drill, role=CONTROL_PLANE)
     rows = [_verification(facts), _etcd(drill, host, facts), _control_planes(drill, host, facts)]

@@ -25,6 +25,8 @@ MEASURED = {
 }
 # The objective for the ingress address. Its failover settings belong to add-ons, so it is not derived.
 INGRESS_SECONDS = 10.0
+# `timeout connect` of HAProxy's health checks. A shorter check interval takes its place.
+CHECK_CONNECT_SECONDS = 2.0
 # The drill is aborted when clients wait this many times longer than expected, and at least this many seconds.
 LIMIT_FACTOR, MIN_LIMIT = 3.0, 10.0
 
@@ -45,6 +47,11 @@ class FailoverSettings:
     def server_down(self) -> float:
         """Seconds until HAProxy stops sending requests to a dead API server."""
         return self.haproxy_interval + (self.haproxy_fall - 1) * self.haproxy_fast_interval
+
+    @property
+    def server_silent(self) -> float:
+        """The same for a server that does not refuse connections, so that each check has to time out."""
+        return self.server_down + self.haproxy_fall * min(self.haproxy_interval, CHECK_CONNECT_SECONDS)
 
     @property
     def address_moves(self) -> float:
@@ -109,13 +116,15 @@ def expected_gap(drill: Drill, settings: FailoverSettings, *, leads_etcd: bool =
     """Calculate the expected waits. If the target is the etcd leader (`leads_etcd`), an election adds to them."""
     if drill.name == INGRESS:
         return ExpectedGap(INGRESS_SECONDS, INGRESS_SECONDS, "another node takes over the ingress address")
-    failure, end = MEASURED[drill.name]
+    # A partition has no floor of its own. It takes the same components away as control_plane.
+    failure, end = MEASURED["control_plane" if drill.partitioned else drill.name]
     if drill.role == LOAD_BALANCER:
         seconds, reason = settings.address_moves, f"keepalived moves the VIP within {settings.address_moves:.1f} s"
     elif drill.role != CONTROL_PLANE:
         seconds, reason = 0.0, "API servers and load balancers are not affected"
     else:
-        seconds, reason = settings.server_down, f"HAProxy marks the server down within {settings.server_down:.1f} s"
+        seconds = settings.server_silent if drill.partitioned else settings.server_down
+        reason = f"HAProxy marks the server down within {seconds:.1f} s"
         if drill.stops_etcd and leads_etcd:
             # A member waits for one to two timeouts before it asks for votes.
             election = 2 * settings.etcd_election

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Protocol
 
@@ -15,12 +15,15 @@ from ..common.next_steps import OR, NextStep, Playbook, Rerun, Shell
 from ..errors import CommandError, KubeadmError, RefusedError
 from ..kubeadm.static_pods import API, COMPONENTS, ETCD, POLL_SECONDS, StaticPodIo
 from .catalog import Drill, KilledService
+from .partition_rules import Partition
 from .rollback import STATE, ArmedDrill
 
 # The kubelet may restart a killed process until it notices that the manifest is gone.
 KILL_SECONDS, QUIET_SECONDS = 20.0, 2.0
 # How long the rollback waits for etcd. It then starts the API server anyway, so that no pod is left stopped.
 ETCD_SECONDS = 30.0
+# A control plane talks to etcd or its peers several times a second, so a partition drops packets well within this.
+DROP_SECONDS = 10.0
 
 
 class DrillMachine(Protocol):
@@ -53,8 +56,17 @@ class DrillMachine(Protocol):
     def block_forwarding(self) -> None:
         """Silently drop all traffic to and from pods and Service addresses. The host itself stays reachable."""
 
-    def resume_forwarding(self) -> None:
-        """Undo block_forwarding, even if it was never called."""
+    def addresses(self) -> list[str]:
+        """Return the addresses that the host has now."""
+
+    def block_peers(self, partition: Partition, seconds: int) -> None:
+        """Silently drop the traffic to and from the peers, for at most `seconds`."""
+
+    def dropped_packets(self) -> Mapping[str, int]:
+        """Count the packets that block_peers has dropped, by direction."""
+
+    def unblock(self) -> None:
+        """Undo block_forwarding and block_peers, even if they were never called."""
 
     def kill_pods(self) -> None:
         """Kill every process of every pod."""
@@ -70,7 +82,7 @@ class DrillRunner:
     clock: Callable[[], float] = time.monotonic
     sleep: Callable[[float], None] = time.sleep
 
-    def start(self, armed: ArmedDrill, program: bytes) -> None:
+    def start(self, armed: ArmedDrill, program: bytes, partition: Partition | None = None) -> None:
         """Inject the failure. RefusedError means that nothing was stopped. After other errors the timer rolls back."""
         self._refuse_unfinished(armed.drill)
         try:
@@ -87,12 +99,14 @@ class DrillRunner:
                 next_step=NextStep("Fix this on the host, then ", Rerun().saying("run the same drill again")),
             )
         self._fail(armed.drill)
+        if partition:
+            self._cut_off(armed, partition)
 
     def end(self, armed: ArmedDrill) -> None:
         """Roll back the drill. This is safe to repeat after an interruption at any point."""
         drill = armed.drill
-        if drill.kills_all_pods:
-            self.machine.resume_forwarding()
+        if drill.kills_all_pods or drill.partitioned:
+            self.machine.unblock()
         if drill.services:
             self.machine.start_services(drill.services)
         if drill.pods_stay_stopped:
@@ -143,6 +157,28 @@ class DrillRunner:
             pods.stop_processes(name, by_force=True)
         if drill.pods_stay_stopped:
             self._wait_until_dead(names)
+
+    def _cut_off(self, armed: ArmedDrill, partition: Partition) -> None:
+        if moved := sorted(set(partition.peers).intersection(self.machine.addresses())):
+            self.machine.disarm()
+            raise RefusedError(
+                "The VIP or another address has moved to this host since the plan; nothing was stopped",
+                where=armed.node,
+                found=", ".join(moved),
+                next_step=Rerun().saying("Run the same drill again"),
+            )
+        self.machine.block_peers(partition, armed.seconds)
+        clock = polling.Clock(self.clock, self.sleep)
+        if directions := polling.wait(self._open_directions, DROP_SECONDS, POLL_SECONDS, clock):
+            raise CommandError(
+                "The partition did not take effect",
+                where=armed.node,
+                found=f"no {' or '.join(directions)} packet was dropped within {DROP_SECONDS:g} s",
+                next_step="Check whether the cluster's traffic is translated by NAT, or bypasses nftables",
+            )
+
+    def _open_directions(self) -> list[str]:
+        return [direction for direction, packets in self.machine.dropped_packets().items() if not packets]
 
     def _wait_until_dead(self, names: Sequence[str]) -> None:
         deadline, quiet_since = self.clock() + KILL_SECONDS, self.clock()

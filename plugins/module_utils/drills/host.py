@@ -1,12 +1,13 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The host operations that a drill needs: systemd units, static pods and the node's cordon."""
+"""The host operations that a drill needs: systemd units, static pods, nftables and the node's cordon."""
 
 from __future__ import annotations
 
 import os
 import signal
+import tempfile
 import time
 from collections.abc import Sequence
 from contextlib import suppress
@@ -16,7 +17,9 @@ from ..common.next_steps import NextStep, Shell
 from ..common.paths import KUBELET_CONF
 from ..errors import CommandError
 from ..host.atomic_write import make_folders, remove, write_file
-from ..host.host import Host
+from ..host.host import Host, Result
+from ..host.network import read_network
+from ..host.ssh_session import read_ssh_session
 from ..host.systemd import ENABLED, RUNNING, read_units
 from ..kube.client import KubeApi, node_path, open_api
 from ..kube.drain import set_cordon
@@ -27,8 +30,9 @@ from ..kubeadm.static_pods import ETCD
 from ..kubeadm.static_pods_hold import StaticPodStatus
 from ..reset.owned import DRILL_TABLE
 from ..reset.scan import pod_processes
-from .catalog import KilledService
+from .catalog import MAX_SECONDS, KilledService
 from .expected import parse_election, parse_haproxy, parse_keepalived
+from .partition_rules import Partition, parse_counters, ruleset
 from .rollback import DROP_IN, PROGRAM, SERVICE, STATE, STAYS_STOPPED, TIMER, ArmedDrill, parse_armed, unit_files
 
 SYSTEMCTL_SECONDS = 60.0
@@ -119,7 +123,16 @@ class DrillHost:
     def block_forwarding(self) -> None:
         self._nft(BLOCK)
 
-    def resume_forwarding(self) -> None:
+    def addresses(self) -> list[str]:
+        return [entry["address"] for entry in read_network(self._host)["addresses"]]
+
+    def block_peers(self, partition: Partition, seconds: int) -> None:
+        _nft_output(_load_rules(self._host, f"{UNBLOCK}\n{ruleset(partition, seconds)}"), DRILL_TABLE)
+
+    def dropped_packets(self) -> dict[str, int]:
+        return parse_counters(self._nft(f"list counters table {DRILL_TABLE}"))
+
+    def unblock(self) -> None:
         self._nft(UNBLOCK)
 
     def kill_pods(self) -> None:
@@ -140,13 +153,11 @@ class DrillHost:
             self._api(drill).get(node_path(drill.node))
         if drill.drill.kills_all_pods:
             self._nft("--check", BLOCK)
-            self.resume_forwarding()
+        if drill.drill.kills_all_pods or drill.drill.partitioned:
+            self.unblock()
 
-    def _nft(self, *words: str) -> None:
-        result = self._host.run(["nft", *words], SYSTEMCTL_SECONDS)
-        if result.code:
-            step = NextStep("Check that nftables is installed and works: ", Shell("nft list tables"))
-            raise CommandError("nft failed", where=words[-1], found=result.text, next_step=step)
+    def _nft(self, *words: str) -> str:
+        return _nft_output(self._host.run(["nft", *words], SYSTEMCTL_SECONDS), words[-1])
 
     def _api(self, drill: ArmedDrill) -> KubeApi:
         """The kubelet's credentials are allowed to uncordon its own node."""
@@ -158,6 +169,29 @@ class DrillHost:
             step = NextStep("Check the log on the machine: ", Shell("journalctl -b"))
             raise CommandError(f"systemctl {words[0]} failed", where=words[-1], found=result.text, next_step=step)
         return result.out
+
+
+def _nft_output(result: Result, where: str) -> str:
+    if result.code:
+        step = NextStep("Check that nftables is installed and works: ", Shell("nft list tables"))
+        raise CommandError("nft failed", where=where, found=result.text, next_step=step)
+    return result.out
+
+
+def _load_rules(host: Host, rules: str, *options: str) -> Result:
+    """Load the rules in one transaction. A large cluster's addresses would not fit on a command line."""
+    with tempfile.NamedTemporaryFile("w", encoding="utf-8") as file:
+        file.write(rules)
+        file.flush()
+        return host.run(["nft", *options, "-f", file.name], SYSTEMCTL_SECONDS)
+
+
+def read_partition_support(host: Host) -> dict[str, Any]:
+    """Read how Ansible is connected, and try the partition's rules in a dry run."""
+    session = read_ssh_session(host)
+    tried = _load_rules(host, ruleset(Partition(), MAX_SECONDS), "--check")
+    problem = (tried.text.partition("\n")[0] or f"exit status {tried.code}") if tried.code else ""
+    return {"ssh_client": session.client, "ssh_port": session.port, "nft_problem": problem}
 
 
 def read_machine(host: Host, pods: StaticPodHost) -> dict[str, Any]:

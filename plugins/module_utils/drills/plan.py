@@ -19,6 +19,7 @@ from .catalog import CONTROL_PLANE, DRILLS, LOAD_BALANCER, MAX_SECONDS, MIN_SECO
 from .checks import DrillFacts, check_cluster
 from .expected import ExpectedGap, FailoverSettings, expected_gap
 from .ingress import IngressFacts, check_ingress
+from .partition import check_partition, target_refusals
 
 # The host gives the controller this many extra seconds before it rolls back on its own.
 GRACE_SECONDS = 10
@@ -138,6 +139,8 @@ def choose_host(drill: Drill, hosts: Sequence[str], facts: DrillFacts) -> str:
     if drill.role == LOAD_BALANCER:
         return next((one.name for one in facts.balancers if one.has_address), hosts[0])
     if drill.role == CONTROL_PLANE:
+        if facts.partition:
+            hosts = [name for name in hosts if not target_refusals(name, facts.partition)] or hosts
         return next((name for name in hosts if name != facts.etcd_leader), hosts[0])
     return hosts[0]
 
@@ -158,6 +161,7 @@ def plan_drill(
         rows.append(Row("machine", host, "fail", found, "Omit -e nodes"))
     prober = others[0] if via == host and others else via
     rows += check_ingress(facts.ingress, prober, hosts[NODE]) if facts.ingress else []
+    rows += check_partition(host, facts.partition) if facts.partition else []
     return DrillPlan(
         drill,
         host,

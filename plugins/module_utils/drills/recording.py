@@ -163,6 +163,20 @@ def health_events(recording: Recording) -> list[list[Any]]:
     return events
 
 
+def unready_periods(recording: Recording) -> dict[str, list[list[float]]]:
+    """List when each API server stopped being ready and when it was ready again, in seconds from the start."""
+    periods: dict[str, list[list[float]]] = {}
+    unready: set[str] = set()
+    for sample in recording.health:
+        at = round(sample.at - recording.began, 1)
+        for name in unready:
+            periods[name][-1][1] = at
+        before, unready = unready, {name for name, problem in sample.servers.items() if problem}
+        for name in sorted(unready - before):
+            periods.setdefault(name, []).append([at, at])
+    return periods
+
+
 def pods_started_after(recording: Recording) -> float | None:
     """Return the seconds until the number of pending pods was back to its baseline, or None if unknown."""
     bounds = recording.bounds(FAILURE)
@@ -216,6 +230,7 @@ def measurement(recording: Recording, report: Mapping[str, Any]) -> dict[str, An
         "gaps": visible_gaps(recording),
         "latencies": latencies(recording),
         "events": health_events(recording),
+        "unready": unready_periods(recording),
         "pods_started_after": pods_started_after(recording),
         "ingress": ingress_requests(recording),
         "requests": {name: [one["count"], one["ok"]] for name, one in report["probes"].items()},

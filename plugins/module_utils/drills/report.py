@@ -13,6 +13,7 @@ from ..common.next_steps import OR, NextStep, Playbook, Rerun
 from ..common.text_tables import aligned
 from ..common.times import format_minute
 from ..verify.last_drill import AS_EXPECTED
+from .catalog import PARTITION
 from .recording import BASELINE, END, FAILURE, SLOW_SECONDS
 
 SLOWER, ABORTED, NOT_MEASURED, FAILED = "slower", "ended early", "not measured", "failed"
@@ -35,6 +36,13 @@ INGRESS_STEP = (
     "Check how fast the load balancer detects a dead node, and that the ingress controller has a short dial timeout "
     "and retries on another pod. Then repeat the drill"
 )
+NOT_ISOLATED = "the partition did not hold: the target's API server was ready before it ended"
+PARTITION_STEP = (
+    "Check whether a firewall reload removed the drill's nftables table, or the host has another path to etcd. "
+    "Then repeat the drill"
+)
+# A shorter time without readiness could be one slow response.
+ISOLATED_SECONDS = 3.0
 # Once the address has moved, this share of the requests through the ingress may still fail.
 FAILED_SHARE = 0.05
 Plan = Mapping[str, Any]
@@ -73,10 +81,23 @@ def evaluate(result: DrillResult) -> tuple[str, list[str]]:
         return FAILED, [*broken, *([problem] if problem else [])]
     if problem:
         return ABORTED, [problem]
+    if result.plan["drill"] == PARTITION and not isolated_seconds(result.plan, result.measurement):
+        return NOT_MEASURED, [NOT_ISOLATED]
     late = list(_late(result))
     if late:
         return (SLOWER if any(not own for own, _reason in late) else NOT_MEASURED), [reason for _own, reason in late]
     return AS_EXPECTED, []
+
+
+def isolated_seconds(plan: Plan, measurement: Mapping[str, Any]) -> float:
+    """How long the target's API server had been unready when the failure ended. 0 if that proves no partition."""
+    marks = measurement["marks"]
+    # A slow controller records the end after the host has rolled back.
+    end = min(marks[FAILURE] + plan["seconds"], marks.get(END, measurement["seconds"]))
+    for since, until in measurement["unready"].get(plan["host"], ()):
+        if since + ISOLATED_SECONDS <= end <= until:
+            return float(end - max(since, marks[FAILURE]))
+    return 0.0
 
 
 def _late(result: DrillResult) -> Iterator[tuple[bool, str]]:
@@ -131,13 +152,19 @@ def document(
             "plan": dict(result.plan),
             "verdict": verdict,
             "reasons": reasons,
-            "next_step": INGRESS_STEP if verdict == SLOWER and result.plan.get("ingress") else STEPS[verdict],
+            "next_step": _next_step(result.plan, verdict, reasons),
             "verified": result.verified,
             "alerts": list(alerts),
             "measurement": dict(result.measurement),
             "earlier": own,
         }
     }
+
+
+def _next_step(plan: Plan, verdict: str, reasons: Sequence[str]) -> str:
+    if NOT_ISOLATED in reasons:
+        return PARTITION_STEP
+    return INGRESS_STEP if verdict == SLOWER and plan.get("ingress") else STEPS[verdict]
 
 
 def history_entry(result: DrillResult, verdict: str) -> dict[str, Any]:
@@ -172,6 +199,10 @@ def figures(drill: Mapping[str, Any]) -> list[tuple[str, str, str]]:
             rows.append(
                 (f"ingress requests {name}", _requests_text(requests), f"{FAILED_SHARE:.0%} fail after the gap")
             )
+    if plan["drill"] == PARTITION and FAILURE in found["marks"]:
+        seconds = isolated_seconds(plan, found)
+        observed = f"not ready for the last {seconds:.0f} s" if seconds else "ready"
+        rows.append(("partitioned API server", observed, "not ready"))
     writes = found["writes"]
     lost = "; ".join(writes["problems"]) or "none lost"
     rows.append(("acknowledged writes", f"{writes['acknowledged']}, {lost}", "none lost"))

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import PARTITION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.checks import (
     BalancerFacts,
     DrillFacts,
@@ -16,6 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.checks impor
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.expected import FailoverSettings, slowest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ingress import IngressFacts
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.partition import HostNetwork, PartitionFacts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.control_plane_check import ControlPlane
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.facts import parse_upgrade_facts
@@ -76,6 +78,17 @@ def read_evictions(drain: Mapping[str, Any]) -> Evictions | None:
     return Evictions(len(moved), tuple(blocked), bool(drain.get("kept_cordoned")), error)
 
 
+def read_partition(options: Mapping[str, Any], hostvars: Hostvars) -> PartitionFacts:
+    hosts = {}
+    for name in (*options["control_planes"], *options["etcd_hosts"], *options["balancers"], *options["workers"]):
+        variables = hostvars[name]
+        node = result_of(variables, [registers.VERIFY_FACTS]).get("node") or {}
+        machine = result_of(variables, [registers.DRILL_MACHINE]).get("machine") or {}
+        network = plain(machine.get("network") or {})
+        hosts[name] = HostNetwork(tuple(str(entry["address"]) for entry in node.get("addresses") or []), **network)
+    return PartitionFacts(hosts, options["vip"])
+
+
 def collect(options: Mapping[str, Any], hostvars: Hostvars) -> tuple[DrillFacts, FailoverSettings]:
     """options: the options of drill_plan."""
     planes, balancers = options["control_planes"], options["balancers"]
@@ -96,5 +109,6 @@ def collect(options: Mapping[str, Any], hostvars: Hostvars) -> tuple[DrillFacts,
         has_backups=any(result_of(hostvars[name], [registers.BACKUP_STATUS]).get("status") for name in hosts),
         ingress=IngressFacts(**plain(options["ingress"])) if options["ingress"] else None,
         closed_gates=plain(options["closed_gates"]),
+        partition=read_partition(options, hostvars) if options["drill"] == PARTITION else None,
     )
     return facts, settings

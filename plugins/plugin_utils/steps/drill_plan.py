@@ -8,7 +8,7 @@ cluster's settings. Prints the plan and all checks. Reads the results that the `
 the controller and connects to nothing. Use it with `run_once`.
 
 Options:
-    drill: `api_server`, `control_plane`, `load_balancer`, `worker_drained`, `worker_lost` or `ingress`.
+    drill: `api_server`, `control_plane`, `load_balancer`, `worker_drained`, `worker_lost`, `ingress` or `partition`.
     host: The target machine. By default, a control plane that is not the etcd leader, the load balancer with the VIP,
         or the first worker.
     seconds: Duration of the failure, 10 to 300 seconds. `0` uses the drill's default.
@@ -40,6 +40,7 @@ Results:
     plan: The drill, its target machine, its duration, the expected outage, and all checks.
     peers: The control planes other than the target machine.
     standby_balancers: The load balancers that must be able to take over. Empty unless the drill stops a load balancer.
+    partition: The `peers` and `ssh_ports` of `drill_failure`. Both are empty for other drills.
     worker: The machine that a worker drill would target.
     machines: The machines to query before the drill is planned.
 """
@@ -57,6 +58,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog impo
     NODE,
     WORKER,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.partition import plan_partition
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.partition_rules import Partition
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.plan import (
     DrillRequest,
     check_service,
@@ -132,8 +135,10 @@ class Step(OperationStep):
                 next_step=NextStep("To run the drill now: ", confirm_command(request, plan)),
             )
         balancers = options["balancers"] if drill.role == LOAD_BALANCER else []
+        partition = plan_partition(plan.host, facts.partition) if facts.partition else Partition()
         return {
             **result,
+            "partition": {"peers": list(partition.peers), "ssh_ports": list(partition.ssh_ports)},
             "peers": [name for name in options["control_planes"] if name != plan.host],
             "standby_balancers": [name for name in balancers if name != plan.host],
         }

@@ -230,6 +230,17 @@ def test_a_worker_is_drained_by_the_run_and_uncordoned_by_itself(plays: Rehearsa
     assert "1 would move to other nodes" in plays.output
 
 
+def test_a_partition_cuts_off_all_other_machines_and_reports_its_proof(plays: Rehearsal) -> None:
+    plays.answers["drill_failure"]["*"]["machine"]["network"] = {"ssh_client": "203.0.113.9", "ssh_port": 2222}
+    plays.answers["drill_probe"]["*"]["measurement"] = measured(unready={"cp2": [[34.0, 95.0]]})
+    assert plays.play("drill", "-e", "drill=partition", *CONFIRMED) == 0, plays.output
+    assert steps(plays).index("etcd_gate take_down") < steps(plays).index("drill_failure started partition cp2")
+    (started,) = [call.arguments for call in plays.of("drill_failure") if call.arguments["state"] == "started"]
+    others = {host["ansible_host"] for name, host in plays.world.hosts.items() if name != "cp2"}
+    assert (set(started["peers"]), started["ssh_ports"]) == ({VIP, *others}, [2222])
+    assert "not ready for the last 57 s" in plays.output
+
+
 def test_the_ingress_drill_kills_the_node_that_holds_the_address(plays: Rehearsal) -> None:
     ingress = {"ingress_class": "traefik", "service": "traefik/traefik", "urls": ["http://192.0.2.80"], "node": "w2"}
     plays.answers["drill_probe"]["*"]["ingress"] = {**ingress, "is_confirmed": True, "standby": ["w1"]}

@@ -11,6 +11,7 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import DRILLS, KilledService
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.failure import DrillRunner
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.partition_rules import Partition
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.rollback import (
     ArmedDrill,
     parse_armed,
@@ -21,6 +22,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
 from tests.unit.doubles.killed import Killed
 from tests.unit.doubles.static_pods import FakeStaticPods
 from tests.unit.plugins.module_utils.test_static_pods import OLD
+
+PARTITION = Partition(("192.0.2.10", "192.0.2.11"), (22,))
 
 
 class Machine:
@@ -33,6 +36,8 @@ class Machine:
         self.stopped: set[str] = set()
         self.cordoned = False
         self.forwards = True
+        self.own_addresses = ["192.0.2.12"]
+        self.dropped = {"incoming": 4, "outgoing": 7}
 
     @property
     def log(self) -> list[str]:
@@ -68,9 +73,19 @@ class Machine:
         self.forwards = False
         self.pods.effect("block forwarding")
 
-    def resume_forwarding(self) -> None:
+    def addresses(self) -> list[str]:
+        return self.own_addresses
+
+    def block_peers(self, partition: Partition, seconds: int) -> None:
+        self.forwards = False
+        self.pods.effect("block peers")
+
+    def dropped_packets(self) -> dict[str, int]:
+        return self.dropped
+
+    def unblock(self) -> None:
         self.forwards = True
-        self.pods.effect("resume forwarding")
+        self.pods.effect("unblock")
 
     def kill_pods(self) -> None:
         self.pods.effect("kill pods")
@@ -92,7 +107,7 @@ def armed(name: str) -> ArmedDrill:
 
 def started(name: str) -> Machine:
     machine = Machine(OLD)
-    machine.runner().start(armed(name), b"program")
+    machine.runner().start(armed(name), b"program", PARTITION if DRILLS[name].partitioned else None)
     machine.cordoned = DRILLS[name].drained
     return machine
 
@@ -109,7 +124,7 @@ def test_a_machine_that_could_not_end_it_is_left_alone(name: str) -> None:
     machine = Machine(OLD)
     machine.problem = "the rollback program failed: No module named json"
     with pytest.raises(RefusedError, match=r"nothing was stopped.*No module named json"):
-        machine.runner().start(armed(name), b"program")
+        machine.runner().start(armed(name), b"program", PARTITION if DRILLS[name].partitioned else None)
     assert machine.log == ["arm", "test the rollback", "disarm"]
     assert (machine.pods.running, machine.stopped) == (OLD, set())
 
@@ -123,6 +138,22 @@ def test_everything_is_as_before_in_the_end(name: str) -> None:
     assert (machine.stopped, machine.cordoned, machine.state) == (set(), False, None)
     assert machine.forwards
     assert machine.log[-1] != "restart kubelet"
+
+
+def test_a_partition_is_refused_if_the_vip_has_moved_to_the_target() -> None:
+    machine = Machine(OLD)
+    machine.own_addresses.append("192.0.2.10")
+    with pytest.raises(RefusedError, match="has moved to this host"):
+        machine.runner().start(armed("partition"), b"program", PARTITION)
+    assert machine.log == ["arm", "test the rollback", "disarm"]
+
+
+def test_a_one_way_partition_fails_and_stays_armed() -> None:
+    machine = Machine(OLD)
+    machine.dropped["incoming"] = 0
+    with pytest.raises(CommandError, match="no incoming packet was dropped"):
+        machine.runner().start(armed("partition"), b"program", PARTITION)
+    assert machine.state
 
 
 def test_the_ingress_drill_cuts_pods_off_before_it_kills_them() -> None:
