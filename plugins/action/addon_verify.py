@@ -71,6 +71,7 @@ class ActionModule(ControllerApiAction):
             options["image"],
             options["wait_seconds"],
             is_advisory=lambda name: bool(options["concerned"]) and name not in changed,
+            nodes=options["nodes"],
         )
         proven = [addon for addon in addons if addon.proofs and (options["probe_pods"] or addon.name in changed)]
         # Without this note, rerunning site after a failed proof would look like a repair.

@@ -72,6 +72,8 @@ class Backend:
     # The Service's selector: the labels that its pods are known to have.
     pod_labels: Labels
     exists: bool = True
+    # An ExternalName Service has no endpoints: the API server connects to this name.
+    external_name: str = ""
 
 
 @dataclass(frozen=True)
@@ -138,10 +140,12 @@ def read_blocking_webhooks(get: Get) -> list[dict[str, str]]:
 
 def assess(hook: Object, backend: Backend | None, namespaces: Mapping[str, Labels]) -> tuple[str, str] | None:
     """Describe what a fail-closed webhook could block and how to prevent it. Returns None if it is harmless."""
+    host = backend.external_name if backend else urlsplit(hook["clientConfig"].get("url") or "").hostname
+    backend = None if host else backend
     served = (
         f"Service {backend.namespace}/{backend.name} has {counted(backend.ready, 'ready endpoint')}"
         if backend
-        else f"served by {urlsplit(hook['clientConfig'].get('url') or '').hostname}"
+        else f"served by {host}"
     )
     unless = ", unless its matchConditions exclude them" if hook.get("matchConditions") else ""
     needed = list(_cold_start_requests(hook, backend, namespaces))
@@ -197,11 +201,13 @@ def _matches_resource(pattern: str, resource: str) -> bool:
 
 def _read_backend(get: Get, namespace: str, name: str) -> Backend:
     try:
-        selector = get(f"/api/v1/namespaces/{namespace}/services/{name}")["spec"].get("selector") or {}
+        spec = get(f"/api/v1/namespaces/{namespace}/services/{name}")["spec"]
     except ApiError as exc:
         if exc.status != 404:
             raise
-        selector = None
+        return Backend(namespace, name, 0, {}, exists=False)
+    if spec.get("type") == "ExternalName":
+        return Backend(namespace, name, 0, {}, external_name=spec["externalName"])
     path = f"/apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices"
     # A dual-stack Service lists each pod once for each address family.
     ready = {
@@ -210,7 +216,7 @@ def _read_backend(get: Get, namespace: str, name: str) -> Backend:
         for endpoint in one.get("endpoints") or []
         if (endpoint.get("conditions") or {}).get("ready") is not False
     }
-    return Backend(namespace, name, len(ready), selector or {}, exists=selector is not None)
+    return Backend(namespace, name, len(ready), spec.get("selector") or {})
 
 
 def _items(get: Get, path: str) -> Sequence[Object]:

@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from functools import cache
 from typing import Any
 
@@ -17,8 +17,11 @@ from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, Shell
 from ..common.report_rows import Row, counted, names
 from ..errors import ApiError, InputError, UnreachableError
 from ..kube.client import KubeApi
-from ..kube.node import read_node
-from .addons import CHECK, NOT_INSTALLED, NOT_LISTED, count_ready, workload_row
+from ..kube.node import is_ready, read_node, replicas
+from ..kube.pod_templates import label_selector
+from . import placement
+from .addons import CHECK, NOT_INSTALLED, NOT_LISTED, count_ready, pod_counts, workload_row
+from .causes import suspect
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS, SITE
 
 Object = Mapping[str, Any]
@@ -31,12 +34,16 @@ class AddonChecks:
 
     api: KubeApi
     expected: Sequence[RenderedAddon]
+    # The nodes of the inventory. If empty, all nodes count as that.
+    nodes: Collection[str] = ()
     # After a round: the add-ons that are installed at the inventory's version. The inventory's proofs apply to them.
     current: set[str] = field(default_factory=set)
     _reached: bool = False
+    # By workload: why the scheduler finds no node for its pods.
+    _unplaced: dict[str, str] = field(default_factory=dict)
 
     def run_checks(self, _elapsed: float = 0.0) -> list[Row]:
-        self.current = set()
+        self.current, self._unplaced = set(), {}
         try:
             return self._rows()
         except (ApiError, UnreachableError) as exc:
@@ -53,10 +60,13 @@ class AddonChecks:
         for kind in WORKLOADS:
             for one in self.api.list(f"/apis/apps/v1/{kind.lower()}s", {"labelSelector": LABEL}):
                 workloads.setdefault(one["metadata"]["labels"][LABEL], []).append({**one, "kind": kind})
-        nodes_down = cache(lambda: sum(not read_node(raw).ready for raw in self.api.list("/api/v1/nodes")))
+        nodes_down = cache(lambda: {read_node(raw).name for raw in self.api.list("/api/v1/nodes") if not is_ready(raw)})
         rows = []
         for addon in self.expected:
             rows += self._listed(addon, records.get(addon.name), workloads.get(addon.name, ()), nodes_down)
+        if self._unplaced:
+            found = f"no node has room for the pods of {names(self._unplaced)}: {next(iter(self._unplaced.values()))}"
+            rows.append(suspect(placement.CHECK, "nodes", found, placement.MAKE_ROOM))
         unlisted = {*records, *workloads} - {addon.name for addon in self.expected}
         return rows + [_unlisted(name, records.get(name)) for name in sorted(unlisted)]
 
@@ -65,7 +75,7 @@ class AddonChecks:
         addon: RenderedAddon,
         record: AddonRecord | None,
         workloads: Sequence[Object],
-        nodes_down: Callable[[], int],
+        nodes_down: Callable[[], set[str]],
     ) -> list[Row]:
         """Earlier releases wrote no record. Their add-ons are found by the label on the workloads."""
         name = addon.name
@@ -76,7 +86,7 @@ class AddonChecks:
         rows = _record_rows(addon, record, workloads) if record else []
         if not rows:
             self.current.add(name)
-        rows += [row for one in workloads if (row := workload_row(name, one, nodes_down))]
+        rows += [row for one in workloads if (row := self._workload_row(name, one, nodes_down))]
         logs = _logs(workloads)
         rows += [
             Row(CHECK, name, "fail", f"{path} does not respond: {error}", logs, PATIENCE_SECONDS)
@@ -97,6 +107,29 @@ class AddonChecks:
         if record and not workloads:
             passed.insert(1, counted(len(record.objects), "object"))
         return rows or [Row(CHECK, name, "ok", "; ".join(filter(None, passed)))]
+
+    def _workload_row(self, name: str, workload: Object, nodes_down: Callable[[], set[str]]) -> Row | None:
+        """The pods of a failing workload show whether the cause is in the cluster and not in the add-on."""
+        row = workload_row(name, workload, lambda: len(nodes_down()))
+        if row is None or row.status != "fail":
+            return row
+        metadata, labels = workload["metadata"], workload["spec"]["selector"].get("matchLabels") or {}
+        path = f"/api/v1/namespaces/{metadata['namespace']}/pods"
+        pods = self.api.list(path, {"labelSelector": label_selector(labels)}) if labels else []
+        failing = [pod for pod in replicas(pods) if not is_ready(pod)]
+        if not failing or not all(self._is_excused(pod, nodes_down()) for pod in failing):
+            return row
+        if workload["kind"] == "DaemonSet" and pod_counts(workload)[0]:
+            found = f"{row.found}; the other nodes are full, down or not in the inventory"
+            return replace(row, status="warn", found=found, patience=0.0)
+        if reason := next(filter(None, map(placement.lack_of_room, failing)), ""):
+            self._unplaced[metadata["name"]] = reason
+        return row
+
+    def _is_excused(self, pod: Object, nodes_down: Collection[str]) -> bool:
+        if node := pod["spec"].get("nodeName"):
+            return node in nodes_down or (bool(self.nodes) and node not in self.nodes)
+        return bool(placement.lack_of_room(pod))
 
     def _request(self, path: str) -> str:
         """Return the error, or "" if the path responds."""

@@ -40,10 +40,11 @@ class AddonVerification:
     sleep: Callable[[float], None] = time.sleep
     notes: list[str] = field(default_factory=list)
     seconds: dict[str, float] = field(default_factory=dict)
+    nodes: Collection[str] = ()  # those of the inventory
 
     def run(self, expected: Sequence[RenderedAddon], proofs: Mapping[str, Sequence[Proof]]) -> list[Row]:
         """proofs: those to run, by add-on."""
-        checks = AddonChecks(self.api, expected)
+        checks = AddonChecks(self.api, expected, self.nodes)
 
         def run_checks(elapsed: float) -> list[Row]:
             return list(map(self._with_less_patience, checks.run_checks(elapsed)))
@@ -64,7 +65,7 @@ class AddonVerification:
         return replace(row, patience=min(row.patience, SHORT_PATIENCE_SECONDS)) if advisory else row
 
     def _prove(self, proofs: Mapping[str, Sequence[Proof]], healthy: Collection[str]) -> list[Row]:
-        box = Sandbox(self.api, f"quorum-verify-{secrets.token_hex(4)}", self.image)
+        box = Sandbox(self.api, f"quorum-verify-{secrets.token_hex(4)}", self.image, self.nodes)
         chosen = [(addon, proof) for addon, listed in proofs.items() if addon in healthy for proof in listed]
         trials = [trial for number, one in enumerate(chosen) for trial in self._trials(*one, f"proof-{number}", box)]
         if not trials:

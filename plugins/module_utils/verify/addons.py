@@ -57,7 +57,7 @@ def _logs(deployment: Object) -> str:
     return NextStep(Shell(f"kubectl -n {metadata['namespace']} logs deployment/{metadata['name']}", CONTROLLER))
 
 
-def _numbers(workload: Object) -> tuple[int, int]:
+def pod_counts(workload: Object) -> tuple[int, int]:
     """How many pods are ready, and how many there should be."""
     status = workload.get("status") or {}
     if workload.get("kind") == "DaemonSet":
@@ -66,13 +66,13 @@ def _numbers(workload: Object) -> tuple[int, int]:
 
 
 def count_ready(workload: Object) -> str:
-    ready, wanted = _numbers(workload)
+    ready, wanted = pod_counts(workload)
     return f"{workload['metadata']['name']}: {ready} of {wanted} ready"
 
 
 def workload_row(name: str, workload: Object, nodes_down: Callable[[], int] = lambda: 0) -> Row | None:
     """Report a workload that lacks ready pods. It is only a warning if a node that is down can be the reason."""
-    ready, wanted = _numbers(workload)
+    ready, wanted = pod_counts(workload)
     kind, metadata, status = workload.get("kind", "Deployment"), workload["metadata"], workload.get("status") or {}
     labels = label_selector(workload["spec"]["selector"].get("matchLabels") or {})
     pods = f"pods -l {labels}" if labels else "pods"

@@ -40,7 +40,7 @@ def check_cluster_health(api: KubeApi, expected: ExpectedCluster, nodes: Sequenc
         known = set(expected.nodes)
         own = [node for node in listed if node["metadata"]["name"] in known]
         rows += [row for node in own for row in check_conditions(node)]
-        rows += check_capacity(listed)
+        rows += check_capacity(listed, known)
         rows += _check_control_plane(api)
         rows += _check_system_pods(api, [read_node(node) for node in own], len(listed), expected)
     except (ApiError, UnreachableError) as exc:

@@ -13,7 +13,7 @@ from typing import Any
 from ..addons.conditions import Condition, unmet
 from ..addons.proof_spec import IMAGE, NAMESPACE, ObjectsProof
 from ..errors import ApiError
-from ..kube.admission import is_denial
+from ..kube.admission import is_denial, is_over_limits
 from .probe_manifests import Object
 from .proof_sandbox import Sandbox
 from .proof_steps import Obstacle, Step, Trial
@@ -26,6 +26,7 @@ ADMISSION_SECONDS = 30.0
 class _Objects:
     box: Sandbox
     step: str
+    created: Sequence[Object]
 
     def create(self, objects: Sequence[Object]) -> None:
         self.box.create(*(self._filled(obj) for obj in objects))
@@ -41,7 +42,8 @@ class _Objects:
         ]
         for one in unmet(self.box.api, filled):
             found = f"not true: {one.condition.name}" + (f" ({one.found})" if one.found else "")
-            return Obstacle(found, one.condition.hint or self.step)
+            general = self.box.created_pods_obstacle(self._filled(self.created))
+            return general or Obstacle(found, one.condition.hint or self.step)
         return None
 
     def is_denied(self, obj: Object, denial: str) -> Obstacle | None:
@@ -64,6 +66,9 @@ class _Objects:
         try:
             api.parsed(api.raw("POST", collection, placed, query={"dryRun": "All"}, retry=False), "POST", collection)
         except ApiError as exc:
+            # A namespace's limits say nothing about the add-on, so the proof ends with a warning.
+            if is_over_limits(exc.found):
+                raise
             return exc.found
         return ""
 
@@ -76,7 +81,7 @@ class _Objects:
 
 
 def objects_trials(addon: str, proof: ObjectsProof, box: Sandbox) -> list[Trial]:
-    objects = _Objects(box, f"Check the logs of {addon}")
+    objects = _Objects(box, f"Check the logs of {addon}", proof.create)
     steps: list[Step] = [partial(objects.create, proof.create)] if proof.create else []
     steps.append(partial(objects.expect, proof.expect))
     for change in proof.then:

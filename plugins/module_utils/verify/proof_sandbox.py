@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
@@ -16,7 +16,9 @@ from ..kube.client import KubeApi
 from ..kube.drain_plan import PROBE_LABEL
 from ..kube.pod_templates import field_at
 from .checks import SHORT_PATIENCE_SECONDS
+from .placement import MAKE_ROOM, kubelet_rejection, lack_of_room
 from .probe_errors import missing_image_step
+from .probe_limits import create_fitted
 from .probe_manifests import NAMESPACES, Object, namespace_object
 from .proof_steps import Obstacle
 
@@ -41,6 +43,8 @@ class Sandbox:
     api: KubeApi
     namespace: str
     image: str
+    # The nodes of the inventory. If empty, all nodes count as that.
+    nodes: Collection[str] = ()
     # By path, in the order of creation.
     _created: dict[str, Object] = field(default_factory=dict)
     _namespaces: set[str] = field(default_factory=set)
@@ -69,7 +73,10 @@ class Sandbox:
                 # If this run is killed, the garbage collector deletes the object together with the namespace.
                 reference = {"apiVersion": "v1", "kind": "Namespace", "name": self.namespace}
                 placed["metadata"]["ownerReferences"] = [{**reference, "uid": owner["metadata"]["uid"]}]
-            self._created[path] = self.api.create(path.rpartition("/")[0], placed)
+            self._created[path] = self._create(path.rpartition("/")[0], placed)
+
+    def _create(self, collection: str, obj: Object) -> Object:
+        return create_fitted(self.api, obj["metadata"].get("namespace", ""), collection, obj)
 
     def admission_namespace(self) -> str:
         """An empty namespace for dry runs. Pod Security would deny a privileged pod before any webhook sees it."""
@@ -119,13 +126,30 @@ class Sandbox:
         found = self.api.get(self.path("pods", WEB))
         return None if _container(found).get("ready") else self.pod_obstacle(found)
 
-    def pod_obstacle(self, pod: Object) -> Obstacle:
-        """Explain why a pod is not running."""
-        name, node = pod["metadata"]["name"], pod["spec"].get("nodeName")
-        waiting = field_at(_container(pod), "state", "waiting") or {}
-        if waiting.get("reason") in PULL_ERRORS:
+    def general_obstacle(self, pod: Object) -> Obstacle | None:
+        """A reason why a pod does not run that says nothing about any add-on."""
+        node = pod["spec"].get("nodeName")
+        if reason := kubelet_rejection(pod) or lack_of_room(pod, trust_selector=True):
+            return Obstacle(f"no node has room for the probe pod: {reason}", MAKE_ROOM, SHORT_PATIENCE_SECONDS, "warn")
+        if field_at(_container(pod), "state", "waiting", "reason") in PULL_ERRORS:
             step: str = missing_image_step(self.image, node)
             return Obstacle(f"{node} cannot pull the probe image", step, SHORT_PATIENCE_SECONDS, "warn")
+        if node and self.nodes and node not in self.nodes and field_at(pod, "status", "phase") == "Pending":
+            found = f"the probe pod does not start on {node}, which is not in the inventory"
+            return Obstacle(found, f"Taint {node} if it cannot run ordinary pods", SHORT_PATIENCE_SECONDS, "warn")
+        return None
+
+    def created_pods_obstacle(self, objects: Sequence[Object]) -> Obstacle | None:
+        """The first general obstacle of the pods among these objects."""
+        pods = [self.api.find(self.locate(obj)[0]) for obj in objects if obj["kind"] == "Pod"]
+        return next(filter(None, (self.general_obstacle(pod) for pod in pods if pod)), None)
+
+    def pod_obstacle(self, pod: Object) -> Obstacle:
+        """Explain why a pod is not running."""
+        if obstacle := self.general_obstacle(pod):
+            return obstacle
+        name, node = pod["metadata"]["name"], pod["spec"].get("nodeName")
+        waiting = field_at(_container(pod), "state", "waiting") or {}
         conditions = [one.get("message") for one in field_at(pod, "status", "conditions") or () if not node]
         reasons = (waiting.get("message"), *conditions, self.warning("Pod", name), waiting.get("reason"))
         reason = next(filter(None, reasons), field_at(pod, "status", "phase"))

@@ -11,6 +11,7 @@ from ..addons.proof_spec import VolumeProof
 from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..kube.pod_templates import field_at
 from .checks import SHORT_PATIENCE_SECONDS, SITE
+from .placement import kubelet_rejection
 from .probe_manifests import Object
 from .proof_sandbox import Sandbox, manifest
 from .proof_steps import Obstacle, Step, Trial
@@ -56,6 +57,8 @@ class _Claim:
         volume = claim["spec"].get("volumeName")
         if not volume:
             waiting = self.box.pod_obstacle(self.box.api.get(self.box.path("pods", f"{self.name}-write")))
+            if waiting.status == "warn":
+                return waiting
             reason = self.box.warning("PersistentVolumeClaim", self.name) or waiting.found
             return Obstacle(f"the claim has no volume: {reason}", self.step)
         self._volume = f"/api/v1/persistentvolumes/{volume}"
@@ -119,7 +122,7 @@ class _Claim:
         status = pod.get("status") or {}
         if status.get("phase") == "Succeeded":
             return None
-        if status.get("phase") != "Failed":
+        if status.get("phase") != "Failed" or kubelet_rejection(pod):
             obstacle = self.box.pod_obstacle(pod)
             return replace(obstacle, next_step=self.step) if obstacle.status == "fail" else obstacle
         messages = [field_at(one, "state", "terminated", "message") for one in status.get("containerStatuses") or ()]

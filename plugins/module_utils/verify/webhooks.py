@@ -37,7 +37,7 @@ def check_admission(get: Get) -> list[Row]:
     rows = []
     for hook in read_webhooks(get):
         blocked = dict.fromkeys(hook.intercepted(ESSENTIAL))
-        if hook.backend and not hook.backend.ready and blocked:
+        if hook.backend and not (hook.backend.ready or hook.backend.external_name) and blocked:
             service, bypass = f"{hook.backend.namespace}/{hook.backend.name}", Shell(hook.bypass, CONTROLLER)
             state = "has no ready endpoint"
             step = NextStep(

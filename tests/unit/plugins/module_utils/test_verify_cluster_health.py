@@ -161,6 +161,10 @@ def test_a_problem_of_the_cluster(change: Objects, check: str, status: str, word
         api_service("True", "Passed"),
         terminating(30),
         webhook("certificates"),
+        {
+            **webhook("pods"),
+            "/api/v1/namespaces/a/services/b": {"spec": {"type": "ExternalName", "externalName": "a.test"}},
+        },
         webhook("pods", failurePolicy="Ignore"),
         webhook("pods", namespaceSelector={"matchLabels": {"mesh": "on"}}),
         webhook("pods", objectSelector={"matchLabels": {"mesh": "on"}}),
