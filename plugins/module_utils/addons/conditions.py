@@ -19,6 +19,9 @@ from . import expressions, fields
 
 API_PATH = re.compile(r"/apis?(?:/[A-Za-z0-9][A-Za-z0-9.:_-]{0,252}){1,12}(?:\?[A-Za-z0-9=&,./_!-]{1,500})?", re.ASCII)
 SHOWN = 300
+LONG_LIST = re.compile(r"/(?:api|apis/events\.k8s\.io)/v1(?:/namespaces/[^/]+)?/(?:pods|events)")
+# An expectation of this form depends only on the items that break it.
+NO_SUCH_ITEM = re.compile(r"!\(items\[\?[^][]*]\)")
 
 
 @dataclass(frozen=True)
@@ -85,14 +88,29 @@ def unmet(api: KubeApi, conditions: Iterable[Condition]) -> list[Unmet]:
     """Read each condition's path once. A condition that cannot be read does not hold."""
     found = []
     for condition in conditions:
-        path, _separator, query = condition.path.partition("?")
-        response = api.raw("GET", path, query=dict(parse_qsl(query)), retry=False)
         try:
-            result = evaluate(condition, None if response.status == 404 else api.parsed(response, "GET", path))
+            result = evaluate(condition, _read(api, condition))
         except ApiError as exc:
             result = Unmet(condition, f"{exc.what}: {exc.found}")
         found += [result] if result else []
     return found
+
+
+def _read(api: KubeApi, condition: Condition) -> Any:
+    """The document at the condition's path, or None if it does not exist."""
+    path, _separator, parameters = condition.path.partition("?")
+    query = dict(parse_qsl(parameters))
+    if "limit" in query or not LONG_LIST.fullmatch(path):
+        response = api.raw("GET", path, query=query, retry=False)
+        return None if response.status == 404 else api.parsed(response, "GET", path)
+    # The API server refuses a version together with a continue token.
+    query.pop("resourceVersion", None)
+    needs_all = not NO_SUCH_ITEM.fullmatch(condition.expect)
+    items: list[Any] = []
+    for page in api.whole_pages(path, query, retry=False):
+        items += (item for item in page.get("items") or () if needs_all or evaluate(condition, {"items": [item]}))
+        document = {**page, "items": items}
+    return document
 
 
 def _text(value: Any) -> str:

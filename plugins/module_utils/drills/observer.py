@@ -13,7 +13,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
+from urllib.parse import quote
 
+from ..kube.client import PAGE_SIZE
 from ..kube.drain_plan import Pod
 from ..kube.node import read_node
 from .channel import ApiAccess, Channel, ProbeRequest
@@ -24,9 +26,9 @@ SECONDS = 1.0
 LIST_SECONDS, LIST_TIMEOUT = 4.0, 5.0
 # Listing a thousand nodes is slow, so lists may take at most this fraction of the time.
 LIST_SHARE = 0.1
-# These are served from the API server's cache and put no load on etcd.
+# The nodes are served from the API server's cache, and put no load on etcd.
 NODES = ProbeRequest("GET", "/api/v1/nodes?resourceVersion=0")
-PENDING = ProbeRequest("GET", "/api/v1/pods?fieldSelector=status.phase%3DPending&resourceVersion=0")
+PENDING = f"/api/v1/pods?fieldSelector=status.phase%3DPending&limit={PAGE_SIZE}"
 
 
 @dataclass(frozen=True)
@@ -65,9 +67,9 @@ class HealthObserver:
     def _lists(self) -> dict[str, Any]:
         channel = Channel(self.access.server, self.access.user, LIST_TIMEOUT, kept=False)
         nodes = _items(channel, NODES)
-        pods = _items(channel, PENDING) if self.pods else None
+        pending = count_pending(channel) if self.pods else None
         unready = None if nodes is None else [node.name for node in map(read_node, nodes) if not node.ready]
-        return {"nodes": unready, "pending": None if pods is None else len(pods), **self._restarting(channel)}
+        return {"nodes": unready, "pending": pending, **self._restarting(channel)}
 
     def _restarting(self, channel: Channel) -> dict[str, Any]:
         if not self.killed_node:
@@ -79,6 +81,18 @@ class HealthObserver:
             pod for pod in pods if pod.uid in self._were_ready and not (pod.ready or pod.terminating or pod.finished)
         ]
         return {"restarting": {self.killed_node: len(down)} if down else {}}
+
+
+def count_pending(channel: Channel) -> int | None:
+    """Return the number of pending pods, or None if the API does not respond."""
+    count, path = 0, PENDING
+    while (response := channel.send(ProbeRequest("GET", path))).ok:
+        page = json.loads(response.body)
+        count += len(page.get("items") or ())
+        if not (token := (page.get("metadata") or {}).get("continue")):
+            return count
+        path = f"{PENDING}&continue={quote(token, safe='')}"
+    return None
 
 
 def _items(channel: Channel, request: ProbeRequest) -> list[dict[str, Any]] | None:

@@ -9,7 +9,6 @@ it was encrypted with another key. Only metadata is requested, so Secret content
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Protocol
@@ -17,6 +16,7 @@ from urllib.parse import quote
 
 from ..common.next_steps import RUN_THIS_AGAIN, NextStep, Rerun
 from ..errors import ApiError, InputError
+from ..kube.client import EXPIRED, fresh_token
 from ..kube.https import Response
 
 PAGE_SIZE = 500
@@ -24,7 +24,7 @@ MAX_ATTEMPTS = 5
 MERGE = "application/merge-patch+json"
 _META = "application/json;as=PartialObjectMetadata{};g=meta.k8s.io;v=v1"
 ACCEPT_ONE, ACCEPT_LIST = _META.format(""), _META.format("List")
-NOT_FOUND, CONFLICT, EXPIRED = 404, 409, 410
+NOT_FOUND, CONFLICT = 404, 409
 Object = dict[str, Any]
 
 
@@ -108,25 +108,14 @@ def list_metadata(api: RewriteApi, kind: ResourceKind) -> Iterator[Object]:
         query = {"limit": str(PAGE_SIZE), **({"continue": continuation} if continuation else {})}
         response = api.raw("GET", path, query=query, accept=ACCEPT_LIST)
         if response.status == EXPIRED and continuation:
-            continuation = _fresh_token(response)
+            # Objects created in between already use the current key. Without a token, the list restarts.
+            continuation = fresh_token(response)
             continue
         page = api.parsed(response, "GET", path)
         yield from (item["metadata"] for item in page.get("items") or [])
         continuation = (page.get("metadata") or {}).get("continue") or ""
         if not continuation:
             return
-
-
-def _fresh_token(response: Response) -> str:
-    """Get a new continue token after the list has outlived etcd's history, which is about 5 minutes.
-
-    The API server sends a token for the rest of the list at the current revision. Objects created in between already
-    use the current key. If there is no token, the list restarts, and finished objects are not written again.
-    """
-    try:
-        return str(json.loads(response.body)["metadata"].get("continue") or "")
-    except (ValueError, KeyError, TypeError, AttributeError):
-        return ""
 
 
 def rewrite_objects(api: RewriteApi, kind: ResourceKind) -> RewriteCounts:

@@ -35,6 +35,7 @@ REJECTED = frozenset({401, 403})
 WITHOUT_ETCD = "it denies every request, because it has not been able to read its RBAC rules from etcd"
 TOKEN_TYPE = "bootstrap.kubernetes.io/token"  # noqa: S105 - a type name, not a secret
 PAGE_SIZE = "500"
+EXPIRED = 410
 FIRST_PAUSE, LONGEST_PAUSE = 0.2, 2.0
 ARGUMENTS: dict[str, dict[str, Any]] = {
     "kubeconfig": {"type": "path", "required": True},
@@ -149,16 +150,28 @@ class KubeApi:
         return None if response.status == 404 else self.parsed(response, "GET", path)
 
     def list(self, path: str, query: Mapping[str, str] | None = None) -> list[Object]:
-        """List a collection with a single request."""
+        """List a collection with a single request. Pods and events need a narrow selector, or `pages`."""
         items: list[Object] = self.get(path, query).get("items") or []
         return items
 
     def pages(self, path: str, query: Mapping[str, str] | None = None) -> Iterator[Object]:
         """List a collection that may be large, one page at a time."""
+        for page in self.whole_pages(path, query):
+            yield from page.get("items") or ()
+
+    def whole_pages(
+        self, path: str, query: Mapping[str, str] | None = None, *, accept: str = JSON, retry: bool = True
+    ) -> Iterator[Object]:
+        """The responses of a paged list. A list that outlives etcd's history continues at the current revision."""
         token = ""
         while True:
-            page = self.get(path, {**(query or {}), "limit": PAGE_SIZE, **({"continue": token} if token else {})})
-            yield from page.get("items") or ()
+            parameters = {**(query or {}), "limit": PAGE_SIZE, **({"continue": token} if token else {})}
+            response = self.raw("GET", path, query=parameters, accept=accept, retry=retry)
+            if response.status == EXPIRED and (fresh := fresh_token(response)) not in ("", token):
+                token = fresh
+                continue
+            page = self.parsed(response, "GET", path)
+            yield page
             if not (token := str((page.get("metadata") or {}).get("continue") or "")):
                 return
 
@@ -288,6 +301,14 @@ def node_path(name: str = "") -> str:
 def token_secrets(api: KubeApi) -> list[Object]:
     """The Secrets of all bootstrap tokens."""
     return api.list(secret_path(), {"fieldSelector": f"type={TOKEN_TYPE}"})
+
+
+def fresh_token(response: Response) -> str:
+    """The token for the rest of a list that has outlived etcd's history, which is about 5 minutes. "" if none."""
+    try:
+        return str(json.loads(response.body)["metadata"].get("continue") or "")
+    except (ValueError, KeyError, TypeError, AttributeError):
+        return ""
 
 
 def _is_denied(response: Response) -> bool:

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass, field
 from typing import Any, Protocol
 
@@ -38,6 +38,8 @@ class NetworkApi(Protocol):
     def find(self, path: str) -> Object | None: ...
 
     def list(self, path: str, query: Mapping[str, str] | None = None) -> list[Object]: ...
+
+    def pages(self, path: str) -> Iterable[Object]: ...
 
 
 @dataclass(frozen=True)
@@ -105,13 +107,15 @@ def _is_agent(pod: Object) -> bool:
     return (meta.get("namespace"), (meta.get("labels") or {}).get("k8s-app")) == DAEMONS[CILIUM]
 
 
-def _nodes(nodes: Iterable[Object], pods: Sequence[Object], pool: str) -> dict[str, NodeNetwork]:
+def _nodes(nodes: Iterable[Object], pods: Iterable[Object], pool: str) -> dict[str, NodeNetwork]:
     counts: dict[str, list[int]] = {}
+    down = set()
     for pod in pods:
         address = own_address(pod)
         if address:
             counts.setdefault(pod["spec"]["nodeName"], [0, 0])[not is_inside(address, pool)] += 1
-    down = {pod["spec"].get("nodeName") for pod in pods if _is_agent(pod) and not is_ready(pod)}
+        if _is_agent(pod) and not is_ready(pod):
+            down.add(pod["spec"].get("nodeName"))
     found = {}
     for node in nodes:
         meta = node["metadata"]
@@ -130,8 +134,7 @@ def read_networks(api: NetworkApi, pool: str = "", *, nodes: bool = False) -> Ob
     daemons = {name: api.find(path) for name, path in paths.items()}
     config = (api.find(CILIUM_CONFIG) or {}).get("data") or {} if daemons[CILIUM] else {}
     pool = str(config.get("cluster-pool-ipv4-cidr") or "") if config.get("ipam") == "cluster-pool" else pool
-    # Pods are listed from the API server's cache, because there may be tens of thousands.
-    using = _nodes(api.list("/api/v1/nodes"), api.list("/api/v1/pods", {"resourceVersion": "0"}), pool) if nodes else {}
+    using = _nodes(api.list("/api/v1/nodes"), api.pages("/api/v1/pods"), pool) if nodes else {}
     found = RunningNetworks(
         versions={name: _version(daemon) for name, daemon in daemons.items() if daemon},
         pool=pool,

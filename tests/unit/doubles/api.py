@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import copy
 import json
+import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
@@ -28,6 +29,9 @@ if TYPE_CHECKING:
 ENDPOINT = "https://192.0.2.1:6443"
 # The server's time when its clock reads 0.
 START = datetime(2026, 1, 1, tzinfo=timezone.utc)
+# These lists grow with the cluster, unless they select one workload, node or object.
+LONG_LIST = re.compile(r"/(api|apis/events\.k8s\.io)/v1(/namespaces/kube-system)?/(pods|events)")
+NARROW_FIELD = re.compile(r"(spec\.nodeName|\.name|\.uid)=[^,]")
 
 
 @dataclass(frozen=True)
@@ -56,6 +60,14 @@ class ApiRequest:
     def dry_run(self) -> bool:
         """If a deletion has options in its body, the API server ignores its query."""
         return "dryRun" in (self.body if self.method == "DELETE" and self.body else self.query)
+
+    @property
+    def lists_without_bound(self) -> bool:
+        """With resourceVersion=0, the API server ignores the limit."""
+        query = self.query
+        is_paged = "limit" in query and query.get("resourceVersion") != "0"
+        is_narrow = query.get("labelSelector") or NARROW_FIELD.search(query.get("fieldSelector", ""))
+        return self.method == "GET" and bool(LONG_LIST.fullmatch(self.path)) and not (is_paged or is_narrow)
 
     def __str__(self) -> str:
         return f"{self.method} {self.path}"
@@ -128,6 +140,7 @@ class FakeApi(KubeApi):
         body = json.loads(request.body or "{}")
         received = ApiRequest(endpoint, request.method, request.target, body, request)
         self.requests.append(received)
+        assert not received.lists_without_bound, f"{received.target} lists all pods or events at once: use pages()"
         if self.down:
             raise SendError("connection refused")
         answer = self._scripted(received)

@@ -48,7 +48,7 @@ def test_a_condition_that_cannot_be_read_does_not_hold(status: int) -> None:
 def test_a_selector_reaches_the_server() -> None:
     answers = answering(200, {"status": "OK"})
     unmet(answers, path="/api/v1/pods?labelSelector=app=web")
-    assert [request.target for request in answers.requests] == ["/api/v1/pods?labelSelector=app%3Dweb"]
+    assert [request.target for request in answers.requests] == ["/api/v1/pods?labelSelector=app%3Dweb&limit=500"]
 
 
 @pytest.mark.parametrize(
