@@ -1,7 +1,7 @@
 ---
 short_description: Collect logs and configuration in one archive
 description: >-
-  Writes one archive with the status, journals, system pod logs, events and configuration of all hosts, without secrets.
+  Writes one archive with the status, journals, system pod logs, events and configuration of the hosts, without secrets.
   Works while the API or any machine is down.
 argument_specs:
   support_bundle:

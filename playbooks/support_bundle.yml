@@ -1,5 +1,5 @@
 ---
-# Writes one archive with the status, journals, system pod logs, events and configuration of all hosts, without secrets. Works
+# Writes one archive with the status, journals, system pod logs, events and configuration of the hosts, without secrets. Works
 # while the API or any machine is down.
 # Changes: Nothing on the hosts. The archive is written on the controller.
 #   --check                          Collect everything, but write no archive
@@ -47,14 +47,22 @@
   gather_facts: false
   roles: [quorum.kubeadm.kube]
   tasks:
+    - name: Collect | Divide the size limit among the hosts
+      quorum.kubeadm.step:
+        name: support_shares
+        args:
+          request: "{{ __support.request }}"
+      register: __support_hosts
+      run_once: true
+
     - name: Collect | Read the host's logs and configuration
       quorum.kubeadm.step:
         name: support_collect
         args:
           request: "{{ __support.request }}"
+          max_bytes: "{{ __support_hosts.shares[inventory_hostname] }}"
       register: __support_part
-      # A host whose facts could not be read may still have its logs.
-      when: __status_node is not unreachable
+      when: inventory_hostname in __support_hosts.shares
       timeout: "{{ (300 * kube_timeout_factor | float) | int }}"
       ignore_errors: true # noqa: ignore-errors - the summary page lists what is missing
 
@@ -65,5 +73,6 @@
           request: "{{ __support.request }}"
           api: "{{ __status_plan.api }}"
           endpoints: "{{ __cluster.api_urls }}"
+          left_out: "{{ __support_hosts.left_out }}"
       delegate_to: "{{ __status_plan.api.host }}"
       run_once: true

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import heapq
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
@@ -19,7 +20,7 @@ from ..common.times import format_time, try_parse_time
 from ..common.unchecked import base64_text, mapping, rows
 from ..errors import ApiError, UnreachableError
 from ..kube.client import KubeApi
-from .contents import BundlePart, TimeSpan
+from .contents import PARTIAL, TABLE_HEADER, BundlePart, TimeSpan
 from .redaction import credentials_in
 
 # These are requested as the columns of `kubectl get -o wide`, which have no environment, arguments or annotations.
@@ -48,6 +49,8 @@ CONFIG_MAPS = {
     "kubelet-config": "kubelet",
 }
 MOST_OBJECTS = 20000
+# The API cannot select events by time, so all are read, up to this number.
+MOST_EVENTS_READ = 200000
 # These keys of a Secret hold ordinary words or public data, which must stay readable in the logs.
 PUBLIC_KEYS = (
     "auth-extra-groups",
@@ -67,13 +70,18 @@ FLAG = re.compile(r"(?m)^(?P<dash> *- )name: (?P<name>.*)\n *value: (?P<value>.*
 
 
 def _table(api: KubeApi, path: str) -> str:
-    table = api.parsed(api.raw("GET", path, query={"limit": str(MOST_OBJECTS)}, accept=AS_TABLE), "GET", path)
-    lines = [["NAMESPACE", *(str(column["name"]).upper() for column in rows(table.get("columnDefinitions")))]]
-    for row in rows(table.get("rows")):
-        namespace = mapping(mapping(row.get("object")).get("metadata")).get("namespace", "-")
-        lines.append([namespace, *map(str, row["cells"])])
-    more = [f"[Only the first {MOST_OBJECTS} are listed]"] if mapping(table.get("metadata")).get("continue") else []
-    return "\n".join([*aligned(lines), *more, ""])
+    lines: list[list[str]] = []
+    for page in api.whole_pages(path, accept=AS_TABLE):
+        if not lines:
+            lines.append(
+                [TABLE_HEADER, *(str(column["name"]).upper() for column in rows(page.get("columnDefinitions")))]
+            )
+        for row in rows(page.get("rows")):
+            if len(lines) > MOST_OBJECTS:
+                return "\n".join([*aligned(lines), f"{PARTIAL}first {MOST_OBJECTS} are listed]", ""])
+            namespace = mapping(mapping(row.get("object")).get("metadata")).get("namespace", "-")
+            lines.append([namespace, *map(str, row["cells"])])
+    return "\n".join([*aligned(lines), ""])
 
 
 def _event_line(event: Mapping[str, Any], span: TimeSpan) -> str:
@@ -88,8 +96,25 @@ def _event_line(event: Mapping[str, Any], span: TimeSpan) -> str:
     return f"{head} (x{event.get('count') or 1}): {' '.join(str(event.get('message', '')).split())}\n"
 
 
-def _events(api: KubeApi, span: TimeSpan) -> str:
-    return "".join(sorted(_event_line(event, span) for event in islice(api.pages("/api/v1/events"), MOST_OBJECTS)))
+def _events(api: KubeApi, path: str, span: TimeSpan) -> str:
+    """The newest events of the time span, in order. Each line starts with its time."""
+    events = api.pages(path)
+    lines = (_event_line(event, span) for event in islice(events, MOST_EVENTS_READ))
+    newest = heapq.nlargest(MOST_OBJECTS + 1, filter(None, lines))
+    text = "".join(reversed(newest[:MOST_OBJECTS]))
+    if len(newest) > MOST_OBJECTS:
+        text += f"{PARTIAL}newest {MOST_OBJECTS} are listed]\n"
+    if next(events, None):
+        text += f"{PARTIAL}first {MOST_EVENTS_READ} were read, by namespace and name]\n"
+    return text
+
+
+def _by_namespace(resource: str, namespaces: Sequence[str]) -> dict[str, str]:
+    """The API path for each file. In separate files, these objects cannot be displaced by a busy namespace."""
+    return {
+        f"namespaces/{namespace}/{resource}.txt": f"/api/v1/namespaces/{quote(namespace, safe='')}/{resource}"
+        for namespace in namespaces
+    }
 
 
 def _readable_flag(flag: re.Match[str]) -> str:
@@ -118,9 +143,10 @@ def collect_cluster(api: KubeApi, span: TimeSpan, namespaces: Sequence[str]) -> 
     """Also returns the values of the Secrets that the pods of these namespaces can log, so that they can be removed."""
     part = BundlePart()
     secrets: list[str] = []
-    readers: dict[str, Callable[[], str]] = {
-        f"{path.rpartition('/')[2]}.txt": partial(_table, api, path) for path in TABLES
-    }
+    tables = {f"{path.rpartition('/')[2]}.txt": path for path in TABLES} | _by_namespace("pods", namespaces)
+    # The events of nodes are stored in the namespace default.
+    events = _by_namespace("events", [*namespaces, "default"]) | {"events.txt": "/api/v1/events"}
+    readers: dict[str, Callable[[], str]] = {name: partial(_table, api, path) for name, path in tables.items()}
     try:
         # This comes first, because an API server without etcd answers nothing else.
         readiness = api.raw("GET", "/readyz", query={"verbose": "true"}, retry=False)
@@ -133,8 +159,8 @@ def collect_cluster(api: KubeApi, span: TimeSpan, namespaces: Sequence[str]) -> 
                 raise
             part.gaps.append(f"events and ConfigMaps are left out, because the Secrets cannot be read: {exc.found}")
         else:
-            readers["events.txt"] = partial(_events, api, span)
             readers |= {f"configmaps/{name}.txt": partial(_config_map, api, name) for name in CONFIG_MAPS}
+            readers |= {name: partial(_events, api, path, span) for name, path in events.items()}
         for name, read in readers.items():
             try:
                 part.files[name] = read()

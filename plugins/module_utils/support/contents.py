@@ -12,6 +12,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 CUT = "[Earlier lines were dropped to keep the size limit]\n"
+# The start of the last line of a list that has too many entries, and of the first line of a table.
+PARTIAL, TABLE_HEADER = "[Only the ", "NAMESPACE"
 
 
 @dataclass(frozen=True)
@@ -52,9 +54,17 @@ def last_lines(text: str, limit: int) -> str:
     data = encoded(text)
     if len(data) <= limit:
         return text
-    if limit < len(CUT):
-        return ""
-    return CUT + data[len(data) - (limit - len(CUT)) :].partition(b"\n")[2].decode()
+    head = CUT + (text[: text.find("\n") + 1] if text.startswith(TABLE_HEADER) else "")
+    room = limit - len(encoded(head))
+    return "" if room < 0 else head + data[len(data) - room :].partition(b"\n")[2].decode()
+
+
+def is_cut(text: str) -> bool:
+    return not text or text.startswith(CUT) or text.startswith(PARTIAL, text.rfind("\n", 0, -1) + 1)
+
+
+def total_bytes(files: Mapping[str, str]) -> int:
+    return sum(len(encoded(text)) for text in files.values())
 
 
 def fit(files: Mapping[str, str], limit: int) -> dict[str, str]:

@@ -7,6 +7,7 @@ Options:
     request: The result of `support_plan`.
     api: The `api` result of `status_plan`.
     endpoints: More URLs of the API. A server without etcd is too slow for the probe of `status`, but can say why.
+    left_out: The result of `support_shares`.
 
 Results:
     path: The archive on the controller. In check mode it is not written.
@@ -40,12 +41,15 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.support.collection 
     module_arguments,
     staged_path,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.support.omissions import cut_lines, left_out_lines
 
 SPEC: dict[str, Any] = {
     "request": {"type": "dict", "required": True},
     "api": {"type": "dict", "required": True},
     "endpoints": {"type": "list", "elements": "str", "default": []},
+    "left_out": {"type": "list", "elements": "str", "default": []},
 }
+GET_MORE = "To get more, raise support_max_mib, shorten the time span, or select hosts with --limit."
 
 
 def host_part(name: str, hostvars: Mapping[str, Any]) -> BundlePart:
@@ -70,17 +74,22 @@ class Step(CollectingStep):
             CLUSTER: BundlePart.unpack(cluster["part"]) if "part" in cluster else BundlePart(gaps=[cluster["problem"]])
         }
         secrets = set(cluster.get("secrets") or ())
+        left_out = set(options["left_out"])
         for name in task_vars["ansible_play_hosts_all"]:
-            parts[f"hosts/{name}"] = host_part(name, hostvars)
+            if name not in left_out:
+                parts[f"hosts/{name}"] = host_part(name, hostvars)
             secrets.update(inventory_secrets(role_arguments.read(hostvars[name])[0]))
         span = f"{format_minute(request['since'])} to {format_minute(request['until'] or time.time())}"
         status = plain(result_of(task_vars, [STATUS_REPORT])["status"])
-        files = assemble(parts, status, secrets, span, request["max_bytes"])
+        omissions = left_out_lines(options["left_out"], status)
+        files = assemble(parts | {"hosts": BundlePart(gaps=omissions)}, status, secrets, span, request["max_bytes"])
         path = os.path.join(request["directory"], f"{request['name']}.tar.gz")
         size = "not written in check mode" if self._task.check_mode else self._write(path, request["name"], files)
         incomplete = [directory for directory, part in parts.items() if part.gaps]
         lines = [f"Support bundle: {path} ({len(files)} files, {size})"]
         lines += [f"Incomplete: {names(incomplete)}. Its index.html says why."] if incomplete else []
+        omissions += cut_lines(files)
+        lines += [*omissions, GET_MORE] if omissions else []
         self.messages.display(
             "\n".join([*lines, "It has host names, addresses and logs. Review it before you share it."])
         )

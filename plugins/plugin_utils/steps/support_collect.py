@@ -5,6 +5,7 @@
 
 Options:
     request: The result of `support_plan`.
+    max_bytes: The host's share of the size limit.
 
 Results:
     problem: Why the host could not be read, if so.
@@ -21,7 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.support.collection 
     staged_path,
 )
 
-SPEC: dict[str, Any] = {"request": {"type": "dict", "required": True}}
+SPEC: dict[str, Any] = {"request": {"type": "dict", "required": True}, "max_bytes": {"type": "int", "required": True}}
 
 
 class Step(CollectingStep):
@@ -29,7 +30,8 @@ class Step(CollectingStep):
     SPEC = SPEC
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        result = self.call_module(module_arguments(options["request"]), task_vars)
+        arguments = module_arguments(options["request"]) | {"max_bytes": options["max_bytes"]}
+        result = self.call_module(arguments, task_vars)
         if "problem" in result:
             return result
         staged_path(task_vars["inventory_hostname"]).write_text(result["part"], encoding="ascii")

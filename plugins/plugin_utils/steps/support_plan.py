@@ -12,8 +12,8 @@ Options:
     cluster_name: The name of the cluster.
 
 Results:
-    request: `since` and `until` in seconds since the epoch (0 for now), `namespaces`, `max_bytes`, `part_bytes` for
-        each host, and the archive's `directory` and `name`.
+    request: `since` and `until` in seconds since the epoch (0 for now), `namespaces`, `max_bytes`, and the
+        archive's `directory` and `name`.
 """
 
 from __future__ import annotations
@@ -65,7 +65,7 @@ def parse_namespaces(value: Any) -> list[str]:
     return sorted({"kube-system", *(namespace for namespace, _name in DAEMONS.values()), *given})
 
 
-def make_request(options: Mapping[str, Any], hosts: int, now: float) -> dict[str, Any]:
+def make_request(options: Mapping[str, Any], now: float) -> dict[str, Any]:
     since = parse_moment("support_since", options["since"], now)
     until = min(parse_moment("support_end", options["end"], now), now) if options["end"] else now
     if since >= until:
@@ -80,8 +80,6 @@ def make_request(options: Mapping[str, Any], hosts: int, now: float) -> dict[str
         "until": until if until < now else 0,
         "namespaces": parse_namespaces(options["namespaces"]),
         "max_bytes": limit,
-        # The API gets one share too.
-        "part_bytes": limit // (hosts + 1),
         "directory": os.path.abspath(options["directory"]),
         "name": safe_path(f"support-{options['cluster_name']}-{format_stamp(now)}".replace("/", "_")),
     }
@@ -90,5 +88,5 @@ def make_request(options: Mapping[str, Any], hosts: int, now: float) -> dict[str
 class Step(PlanAction):
     SPEC = SPEC
 
-    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        return {"request": make_request(options, len(task_vars["ansible_play_hosts_all"]), time.time())}
+    def plan(self, options: dict[str, Any], _task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        return {"request": make_request(options, time.time())}

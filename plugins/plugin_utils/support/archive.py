@@ -17,13 +17,18 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.secret_value
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.secret_text import hide_shapes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.atomic_write import new_file
 from ansible_collections.quorum.kubeadm.plugins.module_utils.status.overview import host_table
-from ansible_collections.quorum.kubeadm.plugins.module_utils.support.contents import CUT, BundlePart, encoded, fit
+from ansible_collections.quorum.kubeadm.plugins.module_utils.support.contents import (
+    BundlePart,
+    encoded,
+    fit,
+    is_cut,
+    total_bytes,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.support.redaction import credentials_in, value_redactor
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pages.render import render
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.support.shares import API_SHARE, FILE_OVERHEAD
 
 CLUSTER = "cluster"
-# Room for a file's tar header and padding, and its row in the summary page.
-FILE_OVERHEAD = 2560
 
 
 def inventory_secrets(variables: Mapping[str, Any]) -> Iterator[str]:
@@ -43,6 +48,14 @@ def _map_text(value: Any, change: Callable[[str], str]) -> Any:
     if isinstance(value, list):
         return [_map_text(entry, change) for entry in value]
     return change(value) if isinstance(value, str) else value
+
+
+def _fit_parts(files: Mapping[str, str], room: int) -> dict[str, str]:
+    """The API's files get their share, and whatever the hosts have not used."""
+    of_api = {name: text for name, text in files.items() if name.startswith(CLUSTER)}
+    of_hosts = {name: text for name, text in files.items() if name not in of_api}
+    of_api = fit(of_api, max(int(room * API_SHARE), room - total_bytes(of_hosts)))
+    return of_api | fit(of_hosts, room - total_bytes(of_api))
 
 
 def assemble(
@@ -67,13 +80,13 @@ def assemble(
         listing: dict[str, list[tuple[str, int, bool]]] = {}
         for name, text in sorted(listed.items()):
             directory = "/".join(name.split("/")[: 1 if name.startswith(CLUSTER) else 2])
-            listing.setdefault(directory, []).append((name, len(encoded(text)), text.startswith(CUT) or not text))
+            listing.setdefault(directory, []).append((name, len(encoded(text)), is_cut(text)))
         values = {"status": status, "hosts": host_table(status["hosts"]), "span": span, "gaps": gaps}
         page = render("support_bundle.html.j2", **values, listing=listing)
         return {"index.html": page, "status.json": json.dumps({"status": status}, indent=2) + "\n"}
 
-    reserved = sum(len(encoded(text)) for text in reports({}).values()) + FILE_OVERHEAD * len(files)
-    files = fit({name: text for name, text in files.items() if text}, max(limit - reserved, 0))
+    files = {name: text for name, text in files.items() if text}
+    files = _fit_parts(files, max(limit - total_bytes(reports({})) - FILE_OVERHEAD * len(files), 0))
     return {**reports(files), **files}
 
 

@@ -27,7 +27,7 @@ def module_arguments(request: Mapping[str, Any]) -> dict[str, Any]:
     """request: the result of support_plan. Ages stay right on a host whose clock is wrong."""
     now = time.time()
     ages = {"since_seconds": now - request["since"], "until_seconds": now - (request["until"] or now)}
-    return {**ages, "namespaces": request["namespaces"], "max_bytes": request["part_bytes"]}
+    return {**ages, "namespaces": request["namespaces"]}
 
 
 class CollectingStep(PlanAction):

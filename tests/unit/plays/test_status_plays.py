@@ -27,6 +27,9 @@ def test_a_bundle_with_the_first_control_plane_dead_and_the_api_down(tmp_path: P
     )
     assert len(archive.arguments["endpoints"]) == 4
     assert len(plays.of("support_collect")) == 6
+    shares = {call.host: call.arguments["max_bytes"] for call in plays.of("support_collect")}
+    assert shares["cp2"] > shares["w1"] > 1 << 20
+    assert archive.arguments["left_out"] == []
     status = json.loads(report.read_text())["status"]
     assert not status["ok"]
     assert (status["problems"][0]["check"], status["problems"][0]["subject"]) == ("hosts", "cp1")

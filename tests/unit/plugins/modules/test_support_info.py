@@ -294,12 +294,12 @@ def test_the_module_reports_a_missing_kubeconfig(tmp_path: Path) -> None:
 
 def request(directory: Path, /, **options: Any) -> dict[str, Any]:
     defaults = {"since": "2h", "end": "", "max_mib": 8, "namespaces": [], "directory": str(directory)}
-    return make_request(defaults | {"cluster_name": "prod"} | options, 7, NOW)
+    return make_request(defaults | {"cluster_name": "prod"} | options, NOW)
 
 
 def test_a_request_takes_ages_and_times(tmp_path: Path) -> None:
     planned = request(tmp_path, end=STAMP, namespaces="traefik,velero")
-    assert (planned["since"], planned["until"], planned["part_bytes"]) == (NOW - 7200, NOW - 60, MIB)
+    assert (planned["since"], planned["until"], planned["max_bytes"]) == (NOW - 7200, NOW - 60, 8 * MIB)
     assert planned["namespaces"] == ["kube-flannel", "kube-system", "traefik", "velero"]
 
 
