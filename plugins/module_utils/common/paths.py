@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+ADMIN_CONF = "/etc/kubernetes/admin.conf"
 KUBELET_CONF = "/etc/kubernetes/kubelet.conf"
 # kubeadm's certificates, and kubespray's directory for them, which an adoption turns into a link.
 PKI, KUBESPRAY_PKI = "/etc/kubernetes/pki", "/etc/kubernetes/ssl"

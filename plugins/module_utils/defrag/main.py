@@ -12,7 +12,7 @@ import sys
 import time
 from collections.abc import Sequence
 
-from ..common.paths import STATIC_PODS
+from ..common.paths import ADMIN_CONF, STATIC_PODS
 from ..common.units import DEFRAG_SERVICE
 from ..errors import KubeadmError
 from ..etcd.health import observe
@@ -21,15 +21,19 @@ from ..etcd.options import connector
 from ..host.host import Host
 from ..host.kubernetes import etcd_servers
 from ..host.manifest_flags import flag
-from ..kube.client import open_api
+from ..kube.client import KubeApi, open_api
 from ..run_lock import host_lock_file
 from ..run_lock.lease_holder import LeaseHolder
 from ..run_lock.lock import RunIdentity
+from .api_servers import ApiServers
 from .run import defragment_if_worthwhile
 
-KUBECONFIG = "/etc/kubernetes/admin.conf"
 READ_SECONDS, CHANGE_SECONDS, STEP_SECONDS = 2.0, 10.0, 300.0
 FILE_FLAGS = {"ca": "etcd-cafile", "cert": "etcd-certfile", "key": "etcd-keyfile"}
+
+
+def _connect(endpoints: Sequence[str]) -> KubeApi:
+    return open_api({"kubeconfig": ADMIN_CONF, "endpoints": list(endpoints), "timeout": 0}, dry_run=False)
 
 
 def run(endpoints: Sequence[str]) -> list[str]:
@@ -46,9 +50,9 @@ def run(endpoints: Sequence[str]) -> list[str]:
     runner = MembershipRunner(
         lambda: observe(urls, read), change, lambda _url: False, MembershipTimeouts(wait=STEP_SECONDS)
     )
-    api = {"kubeconfig": KUBECONFIG, "endpoints": list(endpoints), "timeout": 0}
-    lock = LeaseHolder(lambda: open_api(api, dry_run=False), RunIdentity(run_id, DEFRAG_SERVICE))
-    return defragment_if_worthwhile(runner, lambda: observe(urls, read, hashes=True), lock)
+    servers = ApiServers(_connect, endpoints, int(flag(manifest, "secure-port") or 6443))
+    lock = LeaseHolder(lambda: _connect(endpoints), RunIdentity(run_id, DEFRAG_SERVICE))
+    return defragment_if_worthwhile(runner, lambda: observe(urls, read, hashes=True), lock, servers)
 
 
 def main(argv: Sequence[str] | None = None) -> int:
