@@ -12,7 +12,7 @@ import os
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from ..common.paths import VIP_RECORD
+from ..common.paths import ADMIN_CONF, VIP_RECORD
 from ..common.unchecked import mapping, rows
 from ..common.x509 import names_of
 from ..drift.node_files import CONFIG_MAPS, Generate, read_unmanaged
@@ -51,7 +51,6 @@ from .stored import DocumentError, cluster_document, document_of
 from .survey import NOT_A_NODE
 
 Document = dict[str, Any]
-ADMIN_CONF = "/etc/kubernetes/admin.conf"
 API_SECONDS = 30
 # The files that each service reads when it starts.
 SERVICES = {"kubelet": (KUBELET_CONFIG, KUBEADM_FLAGS, *EXTRA_FLAGS), "containerd": (CONTAINERD_CONFIG,)}

@@ -14,6 +14,7 @@ from typing import Any
 
 from .findings import FATAL, Finding
 from .next_steps import alternatives_of
+from .report_rows import counted
 
 ACTIONS = {
     "init": "first control plane: starts the cluster",
@@ -123,15 +124,11 @@ def finding_lines(findings: Sequence[Finding]) -> list[str]:
     return [f"{row[0]} {_line(row)}" for row in _rows(findings)]
 
 
-def _counted(number: int, noun: str) -> str:
-    return f"{number} {noun}{'' if number == 1 else 's'}"
-
-
 def findings_text(findings: Sequence[Finding], hosts: int, width: int | None = 120) -> str:
     """The title counts rows, not hosts. Without a width, each row is one line."""
     rows = _rows(findings)
     bad = sum(row[0] == FATAL.upper() for row in rows)
-    title = f"Preflight of {_counted(hosts, 'host')}: {bad} fatal, {_counted(len(rows) - bad, 'warning')}"
+    title = f"Preflight of {counted(hosts, 'host')}: {bad} fatal, {counted(len(rows) - bad, 'warning')}"
     if not rows or width is None:
         return "\n".join([title, *finding_lines(findings)])
     return "\n".join([title, *table(["LEVEL", "HOST", "FOUND", "WHAT TO DO"], rows, width)])

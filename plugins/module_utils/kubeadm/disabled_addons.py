@@ -13,10 +13,10 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from ..common.paths import ADMIN_CONF
 from ..kube.client import open_api
 from ..kube.cluster_info import KUBEADM_CONFIG, cluster_configuration
 
-ADMIN_CONF = "/etc/kubernetes/admin.conf"
 API_SECONDS = 30
 UPLOADS = ("upload_config", "upload_all")
 ADDONS = ("dns", "proxy")

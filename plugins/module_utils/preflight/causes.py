@@ -70,11 +70,15 @@ def invalid_variable(finding: Finding) -> str:
     return match[1] if match else ""
 
 
+def rule_variable(rule: str) -> str:
+    return RULE_VARIABLES.get(rule, f"kube_preflight_{rule}")
+
+
 def _with_variable_name(finding: Finding) -> Finding:
     rule = invalid_variable(finding)
     if finding.host or rule not in RULES:
         return finding
-    name = RULE_VARIABLES.get(rule, f"kube_preflight_{rule}")
+    name = rule_variable(rule)
     step = NextStep(SetVariable(name), finding.next_step.removeprefix(f"Set {rule}"))
     return replace(finding, found=name + finding.found.removeprefix(rule), next_step=step)
 

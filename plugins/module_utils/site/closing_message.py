@@ -12,12 +12,12 @@ from typing import Any
 
 from ..common.input_types import as_list
 from ..common.next_steps import NextStep, Playbook, SetVariable
+from ..common.paths import ADMIN_CONF
 from ..common.validators import truth
 from .backup_encryption import is_off_cluster
 from .ssh_login import SshLogin
 
 Variables = Mapping[str, Any]
-ADMIN_CONF = "/etc/kubernetes/admin.conf"
 RENEWAL, RENEWAL_DOWNTIME = "kube_certificates_renewal_timer", "kube_certificates_renewal_allow_downtime"
 INGRESS_NAMES = ("traefik", "ingress")
 

@@ -11,7 +11,7 @@ from functools import partial
 from typing import Any
 
 from ..common.addresses import is_address
-from ..common.paths import KUBELET_CONF
+from ..common.paths import ADMIN_CONF, KUBELET_CONF
 from ..common.urls import split_endpoint
 from ..errors import InputError
 from ..host import network as host_net
@@ -21,7 +21,6 @@ from ..host.kubernetes import yaml_scalar
 
 # A node or an external etcd member has one of these files.
 IN_SERVICE = (KUBELET_CONF, "/etc/etcd/etcd.env")
-ADMIN_CONF = "/etc/kubernetes/admin.conf"
 ETCD_DATA = "/var/lib/etcd"
 DISK_TIMEOUT = 3.0
 

@@ -23,6 +23,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
     Playbook,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.hosts import KUBEADM_CPUS, KUBEADM_MEMORY_MIB
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.running_cluster import LONGEST_NAME
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import NodeInfo, parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.foreign import PAGE, ForeignHost, find_foreign
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import CONTROL_PLANE
@@ -36,8 +37,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import (
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.login import Login
 
 GROUPS = (PLANES, WORKERS, BALANCERS, ETCD, MONITORS)
-# The name is also the value of the label kubernetes.io/hostname.
-LONGEST_NAME = 63
 # Up to this many machines, dedicated control planes would leave too few for workloads.
 FEW_MACHINES = 5
 

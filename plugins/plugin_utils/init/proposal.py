@@ -16,6 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import COLOCATED_API_PORT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS, MONITORS, PLANES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init import networks
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.given import parse_vip
@@ -29,7 +30,6 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.machines impor
 GIVEN = "You gave this value."
 # These stay with their host, even if there is only one.
 PER_HOST = ("ansible_host", "kube_node_ip")
-COLOCATED_PORT = 8443
 
 
 @dataclass(frozen=True)
@@ -94,7 +94,9 @@ def _endpoint(proposal: Proposal) -> None:
         )
         proposal.choose("kube_local_proxy", True, reason)
     elif set(planes) & set(balancers):
-        proposal.choose("kube_api_port", COLOCATED_PORT, "HAProxy shares its machines with the API servers on 6443.")
+        proposal.choose(
+            "kube_api_port", COLOCATED_API_PORT, "HAProxy shares its machines with the API servers on 6443."
+        )
     elif not balancers and isinstance(parse_vip(proposal.cluster["kube_vip"]), str):
         proposal.choose("kube_preflight_allow_no_lb", True, "kube_vip is a name, so your own load balancer serves it.")
 

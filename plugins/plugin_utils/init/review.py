@@ -13,9 +13,14 @@ from ansible.module_utils.common.yaml import yaml_load
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import SetVariable, alternatives_of
-from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.causes import invalid_variable, one_per_mistake
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.causes import (
+    invalid_variable,
+    one_per_mistake,
+    rule_variable,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import find
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import CLUSTER, GROUP_NAMES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.limits import RULES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal import Proposal, open_firewalls
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.corrections import with_correction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import ROLES
@@ -25,21 +30,12 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_plan imp
 INVENTORY_CHECKS = (
     "duplicate-address", "endpoint", "family", "input", "lb", "network", "node-ip", "overlap", "version", "vip", "vrid",
 )  # fmt: skip
-# As in the role kube_preflight.
-RULE_VARIABLES = {
-    "min_memory_control_plane": "kube_preflight_min_memory_mib_control_plane",
-    "min_memory_worker": "kube_preflight_min_memory_mib_worker",
-    "min_memory_etcd": "kube_preflight_min_memory_mib_etcd",
-    "min_cpus_control_plane": "kube_preflight_min_cpus_control_plane",
-    "min_free": "kube_preflight_min_free_mib",
-    "kubelet_config": "kube_control_plane_kubelet_config",
-    "controller_manager_args": "kube_control_plane_controller_manager_args",
-    "max_clock_skew": "kube_preflight_max_clock_skew_seconds",
-    "allow_cgroup_v1": "kube_preflight_allow_cgroup_v1",
-    "allow_even": "kube_preflight_allow_even",
-    "allow_no_lb": "kube_preflight_allow_no_lb",
-    "allow_unsupported_os": "kube_preflight_allow_unsupported_os",
-}
+# The other rules keep their defaults.
+REVIEWED_RULES = (
+    *(rule for rule in RULES if rule.startswith(("min_", "max_", "allow_"))),
+    "kubelet_config",
+    "controller_manager_args",
+)
 
 
 @cache
@@ -60,7 +56,7 @@ def preflight(
     settings = _preflight_defaults() | dict(variables[groups[GROUP_NAMES["control_plane"]][0]])
     inputs = {
         "cluster": {name: settings[name] for name in CLUSTER if name in settings},
-        "rules": {rule: settings[name] for rule, name in RULE_VARIABLES.items() if name in settings},
+        "rules": {rule: settings[name] for rule in REVIEWED_RULES if (name := rule_variable(rule)) in settings},
         "groups": groups,
         "hosts": hosts,
     }

@@ -9,28 +9,31 @@ After parsing, 010 cannot be told from 8, or 1.30 from 1.3. Only the files still
 from __future__ import annotations
 
 import ast
-import io
-import os
 import shlex
 import warnings
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 import yaml
-from ansible.errors import AnsibleError
-from ansible.module_utils.common.yaml import SafeLoader, yaml_load
+from ansible.module_utils.common.yaml import yaml_load
 from ansible.parsing.splitter import parse_kv
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.inventory_files import files_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.variable_sources import (
+    COMMAND_LINE,
+    INVENTORY,
+    PAIRS,
+    YAML_SUFFIXES,
+    Source,
+    extra_sources,
+    file_sources,
+)
 
 # The keys and list positions that lead to a value.
 KeyPath = tuple[str, ...]
 CONVERTED_TAGS = tuple(f"tag:yaml.org,2002:{kind}" for kind in ("bool", "int", "float", "timestamp"))
-YAML_SUFFIXES = ("", ".yml", ".yaml", ".json")
-COMMAND_LINE = "the command line"
 
 
 @dataclass(frozen=True)
@@ -72,11 +75,9 @@ def _in_node(node: Any, path: KeyPath, source: str) -> Iterator[ConvertedScalar]
             yield from _in_node(entry, (*path, str(key.value)), source)
 
 
-def in_yaml(text: str, source: str) -> list[ConvertedScalar]:
-    """Ansible itself reports a broken file, if it needs that file."""
+def _in_yaml(source: Source) -> list[ConvertedScalar]:
     with suppress(yaml.YAMLError, ValueError, RecursionError):
-        # The C parser refuses the subclasses of str that Ansible passes.
-        return list(_in_node(yaml.compose(io.StringIO(text), SafeLoader), (), source))
+        return list(_in_node(source.document(), (), source.name))
     return []
 
 
@@ -116,41 +117,14 @@ def in_ini(text: str, source: str) -> Iterator[ConvertedScalar]:
                     yield from in_literal(name.strip(), value.strip(), f"{source}:{number}", is_host_line=not is_vars)
 
 
-def read_source(path: str, loader: Any) -> str:
-    """The loader decrypts Vault files in memory. A pipe cannot be read a second time."""
-    with suppress(AnsibleError, OSError, UnicodeError):
-        return str(loader.get_text_file_contents(os.path.abspath(path))) if os.path.isfile(path) else ""
-    return ""
-
-
-def variable_files(source: str) -> Iterator[str]:
-    base = source if os.path.isdir(source) else os.path.dirname(source)
-    for name in ("group_vars", "host_vars") if os.path.exists(source) else ():
-        for folder, _folders, files in os.walk(os.path.join(base, name), followlinks=True):
-            # A file without a suffix may be named after a host, such as cp1.example.com.
-            is_top = Path(folder).name == name
-            yield from (os.path.join(folder, file) for file in files if is_top or Path(file).suffix in YAML_SUFFIXES)
-
-
-def _in_extra_variables(arguments: Iterable[str], loader: Any) -> Iterator[ConvertedScalar]:
-    for argument in arguments:
-        if argument.startswith("@"):
-            yield from in_yaml(read_source(os.path.expanduser(argument[1:]), loader), argument[1:])
-        elif argument.startswith("{"):
-            yield from in_yaml(argument, COMMAND_LINE)
-        else:
-            for name, text in parse_kv(argument).items():
-                yield from in_literal(name, text, COMMAND_LINE)
-
-
 def find_converted_scalars(
     inventories: Sequence[str], playbooks: Sequence[str], extra_variables: Sequence[str], loader: Any
 ) -> Iterator[ConvertedScalar]:
     """The first three arguments are those of ansible-playbook."""
-    for path in (path for source in inventories for path in files_of(source)):
-        text = read_source(path, loader)
-        yield from in_yaml(text, path) if Path(path).suffix in YAML_SUFFIXES else ()
-        yield from in_ini(text, path) if Path(path).suffix not in YAML_SUFFIXES[1:] else ()
-    for path in dict.fromkeys((*(path for source in inventories for path in variable_files(source)), *playbooks)):
-        yield from in_yaml(read_source(path, loader), path)
-    yield from _in_extra_variables(extra_variables, loader)
+    for source in (*file_sources(inventories, playbooks, loader), *extra_sources(extra_variables, loader)):
+        yield from _in_yaml(source)
+        if source.kind == PAIRS:
+            for name, text in parse_kv(source.text).items():
+                yield from in_literal(name, text, COMMAND_LINE)
+        elif source.kind == INVENTORY and Path(source.name).suffix not in YAML_SUFFIXES[1:]:
+            yield from in_ini(source.text, source.name)

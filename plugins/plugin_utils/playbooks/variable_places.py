@@ -5,27 +5,24 @@
 
 from __future__ import annotations
 
-import io
 import os
 import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
-from pathlib import Path
 from typing import Any
 
 import yaml
-from ansible.module_utils.common.yaml import SafeLoader
 from ansible.parsing.splitter import parse_kv
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.converted_scalars import (
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.variable_sources import (
     COMMAND_LINE,
-    YAML_SUFFIXES,
-    read_source,
-    variable_files,
+    INVENTORY,
+    PAIRS,
+    Source,
+    extra_sources,
+    file_sources,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.inventory_files import files_of
 
 SECTION = re.compile(r"\[([^]:\s]+)(:\w+)?]")
 
@@ -41,12 +38,6 @@ class Place:
 
 def _entries(node: Any) -> list[tuple[Any, Any]]:
     return list(node.value) if isinstance(node, yaml.MappingNode) else []
-
-
-def _document(text: str) -> Any:
-    with suppress(yaml.YAMLError, ValueError, RecursionError):
-        return yaml.compose(io.StringIO(text), SafeLoader)
-    return None
 
 
 def _in_mapping(node: Any, source: str, owner: str = "all") -> Iterator[Place]:
@@ -92,38 +83,36 @@ def _shown(path: str) -> str:
     return path if relative.startswith("..") else relative
 
 
+def _in_file(source: Source) -> Iterator[Place]:
+    document, shown = source.document(), _shown(source.name)
+    if source.kind != INVENTORY:
+        return _in_mapping(document, shown, _owner(source.name))
+    return _in_yaml_groups(document, shown) if _entries(document) else _in_ini(source.text, shown)
+
+
 class VariablePlaces:
     """Reads the files when it is first asked. The first two arguments are those of ansible-playbook."""
 
     def __init__(self, inventories: Sequence[str], extra_variables: Sequence[str], loader: Any) -> None:
         self._inventories, self._extra_variables, self._loader = inventories, extra_variables, loader
 
-    def _in_source(self, source: str) -> Iterator[Place]:
-        for path in files_of(source):
-            text = read_source(path, self._loader)
-            document = _document(text) if Path(path).suffix in YAML_SUFFIXES else None
-            yield from _in_yaml_groups(document, _shown(path)) if _entries(document) else _in_ini(text, _shown(path))
-        for path in variable_files(source):
-            yield from _in_mapping(_document(read_source(path, self._loader)), _shown(path), _owner(path))
-
     @cached_property
     def _inventory(self) -> dict[str, list[Place]]:
         found: dict[str, list[Place]] = {}
-        for place in (place for source in self._inventories for place in self._in_source(source)):
+        sources = (source for inventory in self._inventories for source in file_sources([inventory], (), self._loader))
+        for place in (place for source in sources for place in _in_file(source)):
             found.setdefault(place.name, []).append(place)
         return found
 
     @cached_property
     def _extra(self) -> dict[str, str]:
         found: dict[str, str] = {}
-        for argument in self._extra_variables:
-            if argument.startswith("@"):
-                document = _document(read_source(os.path.expanduser(argument[1:]), self._loader))
-                found |= {place.name: place.where for place in _in_mapping(document, argument[1:])}
-            elif argument.startswith("{"):
-                found |= {place.name: f"-e on {COMMAND_LINE}" for place in _in_mapping(_document(argument), "")}
-            else:
-                found |= dict.fromkeys(parse_kv(argument), f"-e on {COMMAND_LINE}")
+        for source in extra_sources(self._extra_variables, self._loader):
+            places = {place.name: place.where for place in _in_mapping(source.document(), source.name)}
+            if source.name == COMMAND_LINE:
+                names = parse_kv(source.text) if source.kind == PAIRS else places
+                places = dict.fromkeys(names, f"-e on {COMMAND_LINE}")
+            found |= places
         return found
 
     def of(self, name: str, hosts: Collection[str], groups: Mapping[str, Sequence[str]]) -> list[str]:

@@ -23,11 +23,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import COLOCATED_API_PORT
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.files import require_unused
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.given import parse_vip, split_login
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal import COLOCATED_PORT
 
 SPEC: dict[str, Any] = {"directory": {"type": "path", "required": True}, "network": {"type": "str", "default": ""}}
 
@@ -56,5 +56,5 @@ class Step(PlanAction):
                 if (login := split_login(host)) and "ansible_host" not in hostvars[host]
             ],
             "vip": "" if isinstance(vip, str) else str(vip),
-            "ports": [COLOCATED_PORT, plain(own.get("kube_local_proxy_port", local_proxy.PORT))],
+            "ports": [COLOCATED_API_PORT, plain(own.get("kube_local_proxy_port", local_proxy.PORT))],
         }

@@ -293,8 +293,8 @@ def test_the_first_add_ons_support_the_pinned_version(addon: str) -> None:
 def test_the_rules_come_from_the_same_variables_as_in_site() -> None:
     (task, *_others) = yaml.safe_load((ROLES / "kube_preflight" / "tasks" / "plan.yml").read_text())
     rules = task["quorum.kubeadm.step"]["args"]["rules"]
-    for rule, variable in review.RULE_VARIABLES.items():
-        assert variable.replace("kube_control_plane_", "kube_preflight_") in rules[rule]
+    for rule in review.REVIEWED_RULES:
+        assert review.rule_variable(rule).replace("kube_control_plane_", "kube_preflight_") in rules[rule]
 
 
 def test_a_machine_that_is_listed_twice_differs_from_a_clone() -> None:
