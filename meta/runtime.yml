@@ -25,6 +25,7 @@ action_groups:
     - pod_network_node
     - pod_network_removal
     - pod_network_rollout
+    - system_objects_info
     - user_kubeconfig
 # Ansible requires a removal version for each deprecation. Released names are never removed, so 99.0.0 is out of reach.
 plugin_routing:
@@ -177,6 +178,7 @@ plugin_routing:
     etcd_snapshot: *shared
     host_config: *shared
     host_firewall: *shared
+    host_profile_info: *shared
     image_pins: *shared
     kube_apply: *shared
     kube_drain: *shared
@@ -206,6 +208,7 @@ plugin_routing:
     static_pods: *shared
     static_pods_hold: *shared
     support_info: *shared
+    system_objects_info: *shared
     thanos_bucket: *shared
     thanos_info: *shared
     web_request: *shared

@@ -26,3 +26,13 @@ argument_specs:
         description: Repair only these machines, separated by commas.
         default_text: all
         source: extra_vars
+      repair_files:
+        description: Instead, undo manual changes to these files, separated by commas, and restart what reads them.
+        type: str
+        metavar: PATHS
+        source: extra_vars
+      repair_source:
+        description: Copy the files from this machine.
+        type: str
+        metavar: HOST
+        source: extra_vars

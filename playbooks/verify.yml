@@ -213,8 +213,29 @@
           certificate_register: __kube_verify_certificates
           certificate_warn_days: "{{ kube_certificates_warn_days | default(omit) }}"
           certificate_fail_days: "{{ kube_certificates_fail_days | default(omit) }}"
-          output: "{{ lookup('quorum.kubeadm.option', 'output', playbook='verify') }}"
-          output_file: "{{ lookup('quorum.kubeadm.option', 'output_file', playbook='verify', default=omit) }}"
+          compares: true
+          output: &output "{{ lookup('quorum.kubeadm.option', 'output', playbook='verify') }}"
+          output_file: &output_file "{{ lookup('quorum.kubeadm.option', 'output_file', playbook='verify', default=omit) }}"
+      register: __kube_verify_report
+      run_once: true
+      ignore_errors: "{{ verify_is_one_check | default(false) }}" # noqa: ignore-errors - a drill includes this in its report
+
+    - name: Verify | Stop here unless a comparison can explain a failure
+      ansible.builtin.meta: end_play
+      when: __kube_verify_report.comparison is undefined
+
+    - name: Verify | Compare the failing hosts with the inventory and with healthy peers
+      ansible.builtin.include_tasks: tasks/verify/compare.yml
+      when: inventory_hostname in __kube_verify_report.comparison.hosts
+
+    - name: Verify | Report the failures with their causes
+      quorum.kubeadm.step:
+        name: verify_result
+        args:
+          report: "{{ __kube_verify_report.report }}"
+          compared: "{{ __kube_verify_compared | default({}) }}"
+          output: *output
+          output_file: *output_file
       register: __kube_verify_report
       run_once: true
       ignore_errors: "{{ verify_is_one_check | default(false) }}" # noqa: ignore-errors - a drill includes this in its report

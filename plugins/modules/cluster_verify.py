@@ -208,7 +208,7 @@ import secrets
 import time
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from functools import partial
+from functools import cache, partial
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -330,6 +330,7 @@ def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     )
     if is_full:
         checks.diagnose = partial(diagnose, clients, expected, probe, KubeletProbe(clients.new_client))
+        checks.read_token_keys = cache(clients.read_token_keys)
         checks.turn = secrets.randbelow(1 << 30)
     try:
         result = cluster.wait_until_settled(checks.run_checks, time.monotonic, time.sleep, params["timeout"])

@@ -26,10 +26,13 @@ options:
       - V(reboot) and V(power_off) return just before the machine goes down. V(reboot) does nothing if the record shows
         that it has happened.
       - V(repair) carries out O(repairs).
+      - V(restore_files) writes O(files) as a playbook or kubeadm did, and V(copy_files) gives them O(secrets_b64). Both
+        keep the previous content, and restart what reads the files.
     type: str
     required: true
     choices:
-      [record, abort, forget, check_peers, release_vip, start_keepalived, upgrade_packages, reboot, power_off, repair]
+      [record, abort, forget, check_peers, release_vip, start_keepalived, upgrade_packages, reboot, power_off, repair,
+       restore_files, copy_files]
   stage:
     description: The stage to record.
     type: str
@@ -52,6 +55,21 @@ options:
     default: false
   repairs:
     description: The light repairs, each with an C(action) and a C(target).
+    type: list
+    elements: dict
+    default: []
+  files:
+    description: The paths of the files to restore or copy.
+    type: list
+    elements: str
+    default: []
+  secrets_b64:
+    description: The content of each of O(files), in base64. It is never shown.
+    type: list
+    elements: str
+    default: []
+  config:
+    description: On a control plane, kubeadm's configuration from the inventory, without secrets.
     type: list
     elements: dict
     default: []
@@ -81,6 +99,7 @@ intact:
   type: bool
 """
 
+import base64
 import socket
 import time
 from typing import Any
@@ -100,6 +119,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.power.os_packages i
     upgrade_packages,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.actions import carry_out
+from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.files import copy_files, restore_files
 
 CONNECT_SECONDS = 0.5
 
@@ -181,6 +201,18 @@ def repair(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
     return {"changed": bool(params["repairs"])}
 
 
+def restore(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
+    if effects:
+        restore_files(host, params["files"], params["config"])
+    return {"changed": True}
+
+
+def copy(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
+    if effects:
+        copy_files(host, dict(zip(params["files"], map(base64.b64decode, params["secrets_b64"]))))
+    return {"changed": True}
+
+
 STEPS = {
     "record": store,
     "abort": abort,
@@ -192,6 +224,8 @@ STEPS = {
     "reboot": reboot,
     "power_off": power_off,
     "repair": repair,
+    "restore_files": restore,
+    "copy_files": copy,
 }
 SPEC: dict[str, Any] = {
     "step": {"type": "str", "required": True, "choices": list(STEPS)},
@@ -200,6 +234,9 @@ SPEC: dict[str, Any] = {
     "peers": {"type": "list", "elements": "dict", "default": []},
     "vip_url": {"type": "str"},
     "only_if_needed": {"type": "bool", "default": False},
+    "files": {"type": "list", "elements": "str", "default": []},
+    "secrets_b64": {"type": "list", "elements": "str", "default": [], "no_log": True},
+    "config": {"type": "list", "elements": "dict", "default": []},
     "repairs": {"type": "list", "elements": "dict", "default": []},
 }
 

@@ -184,7 +184,7 @@ node:
     - C(arp) (address, interface, answered, mac, error), C(vrrp) (source, vrid, priority, vip).
     - C(health), null without O(health). C(disks), C(memory_available_mib), C(conntrack) (entries and limit),
       C(kubelet_config) (eviction and swap), C(suspended) (process IDs by name), C(errors) and C(logs) by daemon,
-      C(etcd_metrics) (C(uptime), C(leader_changes), C(fsyncs)).
+      C(key_marks) (fingerprints by path), C(etcd_metrics) (C(uptime), C(leader_changes), C(fsyncs)).
     - C(upgrade), null without O(upgrade). C(static_pods) by name, of etcd and Kubernetes' components (C(image), and
       C(args), the whole command line, null if the manifest cannot be read).
     - C(upgrade.kubelet). C(environment) by path of the file (flags in it), C(config) (C(/var/lib/kubelet/config.yaml)

@@ -23,7 +23,7 @@ LEVELS = (
     ("certificates", "defrag", "encryption", "reset", "snapshot", "verify"),
     ("backup", "core_addons", "preflight", "removal", "repair", "status", "support", "upgrade"),
     ("ca_rotation", "drift", "drills", "endpoint", "monitoring", "move", "power", "restore"),
-    ("adoption", "interrupted", "reconcile"),
+    ("adoption", "compare", "interrupted", "reconcile"),
 )
 LEVEL = {package: level for level, packages in enumerate(LEVELS) for package in packages}
 

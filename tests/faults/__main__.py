@@ -44,6 +44,7 @@ from tests.faults import (
     etcd_truth,
     external_etcd,
     first_use,
+    incidents,
     lifecycle,
     local_proxies,
     local_proxies_move,
@@ -295,6 +296,12 @@ def diagnosed(settings: lab_settings.Settings, work: Path, args: argparse.Namesp
     yield from map(asdict, diagnosis.rows(site, args.points or (), reuse=kept(settings, args)))
 
 
+def scored(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Inject faults for which verify has no rule, and score its diagnosis."""
+    site = Site(settings, incidents.MACHINES, work)
+    yield from map(asdict, incidents.rows(site, args.points or (), reuse=kept(settings, args)))
+
+
 def cas_rotated(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Rotate the CAs and the service account key, roll that back, extend the CAs, and shut out a leaked admin.conf."""
     site = Site(replace(settings, cpus=settings.cpus or upgrades.CPUS), rotate_ca.MACHINES, work)
@@ -394,6 +401,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "power-cuts": power_cut,
     "own-kernel": on_own_kernels,
     "diagnosis": diagnosed,
+    "incidents": scored,
     "zones": on_lab(zones.MACHINES, zones.CPUS, lambda site: zones.ZoneCampaign(site).steps()),
     "ordinary": in_parts(
         ordinary_cases.MACHINES, ordinary.CPUS, lambda site, only: ordinary.OrdinaryCampaign(site, only).rows(), KIND

@@ -20,6 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
     Wait,
     read_step,
 )
+from lab import faults as lab_faults
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
 from tests.faults import diagnosis_outage, numbered_steps, operations, report_rows
@@ -40,7 +41,7 @@ def causes_of(rows: Sequence[Row], status: str) -> list[Row]:
 
 def rows_about(fault: Fault, rows: Sequence[Row]) -> list[Row]:
     check, words = fault.cause
-    return [row for row in causes_of(rows, fault.status) if row["check"] == check and words in _text(row)]
+    return [row for row in causes_of(rows, fault.status) if check in ("", row["check"]) and words in _text(row)]
 
 
 def misdiagnosis(faults: Sequence[Fault], rows: Sequence[Row]) -> str:
@@ -72,7 +73,12 @@ def perform(site: Site, action: NextAction, subject: str) -> str:
         return site.play(f"playbooks/{action.name}.yml", *action.arguments()).problem()
     if isinstance(action, Shell):
         host = site.admin if action.host == CONTROLLER else action.host or subject
-        site.on(host, "env", f"KUBECONFIG={ADMIN_CONF}", "sh", "-c", action.command)
+        command, reboots, _rest = action.command.partition(" && systemctl reboot")
+        site.on(host, "env", f"KUBECONFIG={ADMIN_CONF}", "sh", "-c", command)
+        if reboots:
+            # The command would not return from a container that reboots.
+            lab_faults.kill(site.settings, [host])
+            lab_faults.start(site.settings, [host])
         return ""
     return "" if isinstance(action, Wait) else f"the campaign cannot {action}"
 
@@ -93,10 +99,10 @@ def follow(site: Site, fault: Fault, rows: Sequence[Row], undone: set[Fault]) ->
     return ""
 
 
-def recovered(site: Site, faults: Sequence[Fault] = ()) -> str:
+def recovered(site: Site, faults: Sequence[Fault] = (), seconds: int = RECOVERY_SECONDS) -> str:
     """verify gives some checks little time, so it is repeated."""
     problem = ""
-    for _attempt in polling.attempts(RECOVERY_SECONDS, 0):
+    for _attempt in polling.attempts(seconds, 0):
         run = site.play(VERIFY, "-e", "verify_timeout=60")
         left = [_text(row) for fault in faults for row in rows_about(fault, run.verify.get("rows", []))]
         problem = problem_of(run) or "".join(left[:1])
@@ -112,7 +118,7 @@ def describe(faults: Sequence[Fault], rows: Sequence[Row]) -> str:
         actions = read_step(rows_about(fault, rows)[0]).actions
         playbooks = [f"`{action.name}`" for action in actions if isinstance(action, Playbook)]
         repair = " and ".join([*playbooks, *(["manual work"] if fault.manual else [])]) or "a command"
-        repairs.append(f"`{fault.cause[0]}`, repaired by {repair}")
+        repairs.append(f"`{rows_about(fault, rows)[0]['check']}`, repaired by {repair}")
     return "; ".join(repairs)
 
 
@@ -148,14 +154,18 @@ def title(faults: Sequence[Fault]) -> str:
 
 
 def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[NumberedStep]:
-    """A wrong diagnosis does not stop the campaign, but a cluster that stays broken does."""
     site.minutes, site.variables = operations.MINUTES, {"etcd_quota_mib": 64}
-    steps = [("a healthy cluster passes", partial(install, site))]
-    steps += [(title(faults), partial(try_faults, site, faults)) for faults in CASES]
+    steps = [(title(faults), partial(try_faults, site, faults)) for faults in CASES]
     steps += [
         ("`status` is no slower than a `site` that changes nothing", partial(diagnosis_outage.status_is_fast, site)),
         ("`status` and `support_bundle` without the API and with a dead machine", partial(outage, site)),
     ]
+    return run_steps(site, steps, only, reuse=reuse)
+
+
+def run_steps(site: Site, steps: numbered_steps.Steps, only: Collection[int], *, reuse: bool) -> Iterator[NumberedStep]:
+    """A wrong diagnosis does not stop the campaign, but a cluster that stays broken does."""
+    steps = [("a healthy cluster passes", partial(install, site)), *steps]
     selected = {*only, *([] if reuse or not only else [1])}
     for number, step in enumerate(steps, 1):
         for result in numbered_steps.run(site, {number: [step]}, selected):

@@ -82,6 +82,7 @@ SUBJECTS = {
     "power-cuts": "Power cuts that lose the page cache, during and just after each operation",
     "own-kernel": "Reboots, graceful shutdown, kernel checks and an upgrade with control planes in VMs",
     "diagnosis": "`verify` names the cause of each fault, and its next step repairs it",
+    "incidents": "`verify` finds the cause of a fault by comparison, and its commands repair it",
     "zones": "Loss of a zone",
     "ordinary": "Common host and inventory setups",
     "secrets": "Search for leaked keys and tokens after each playbook",

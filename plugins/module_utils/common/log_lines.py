@@ -33,3 +33,8 @@ def shortened(line: str) -> str:
     """Keep both ends of a long line, because Go appends the cause of an error."""
     line = hide_shapes(line)
     return line if len(line) <= WIDTH else f"{line[: WIDTH // 2]} ... {line[-WIDTH // 2 :]}"
+
+
+def signature(error: str) -> str:
+    """The same for two occurrences of an error, whatever their times, ports and process IDs are."""
+    return re.sub(r"\d+", "0", error)

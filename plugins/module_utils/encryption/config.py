@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import base64
-import hashlib
 import itertools
 import json
 from collections.abc import Callable, Mapping, Sequence
@@ -15,6 +14,7 @@ from typing import Any
 
 from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..errors import InputError, RefusedError
+from ..host.shared_keys import key_mark
 
 KEY_BYTES = 32
 FIRST_KEY = "key1"
@@ -66,11 +66,6 @@ class EncryptionConfig:
     def switched(self, *, encrypts: bool) -> str:
         """Render the file so that the API server writes encrypted values, or plaintext. It reads both either way."""
         return json.dumps(_with_identity(self.document, first=not encrypts), indent=2) + "\n"
-
-
-def key_mark(secret: str) -> str:
-    """A truncated hash that identifies a key without revealing its 32 random bytes."""
-    return hashlib.sha256(f"quorum.kubeadm {secret}".encode()).hexdigest()[:16]
 
 
 def provider_of(name: str) -> tuple[str, str]:

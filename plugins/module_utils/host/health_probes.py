@@ -18,7 +18,7 @@ from typing import Any
 
 from ..common.http_client import Connection, answered, probe, ready_url
 from ..common.log_lines import last_errors
-from ..common.paths import HAPROXY_SOCKET, STATIC_PODS
+from ..common.paths import CA_ROTATION, HAPROXY_SOCKET, STATIC_PODS
 from ..common.units import EVICTION_GUARD_STATUS
 from ..errors import UnreachableError
 from ..load_balancer.haproxy_socket import AdminSocket
@@ -31,6 +31,7 @@ from .kubelet_dropins import read_effective_config
 from .old_logs import old_log_bytes
 from .outdated_pods import read_outdated_pods
 from .pod_addresses import leaked_reservations
+from .shared_keys import read_key_marks
 
 DISKS = ("/etc", "/var/lib/containerd", "/var/lib/etcd", "/var/lib/kubelet", "/var/log")
 KUBELET_FIELDS = ("evictionHard", "mergeDefaultEvictionSettings", "failSwapOn")
@@ -72,6 +73,8 @@ def read_health(host: Host, node: Mapping[str, Any]) -> dict[str, Any]:
             name: process.pid for name, found in daemons.items() for process in found if process.state == "T"
         },
         "errors": errors,
+        # A CA rotation changes the keys one host at a time.
+        "key_marks": {} if host.exists(CA_ROTATION) else read_key_marks(host),
         "outdated_pods": read_outdated_pods(host, static_pods, time.time()),
         "leaked_addresses": 0 if "containerd" in errors else len(leaked_reservations(host)),
         "eviction_guard": read_guard_status(host, time.monotonic()),
@@ -171,9 +174,9 @@ def _read_logs(
 ) -> dict[str, list[str]]:
     """The kubelet's log is always read, because only the API knows whether its node works."""
     failing = [name for name, state in units.items() if state != "active" or name in errors]
-    journals = {name: _journal(host, name) for name in units if name == "kubelet" or name in failing}
+    journals = {name: read_journal(host, name) for name in units if name == "kubelet" or name in failing}
     logs = {
-        name: last_errors(_POD_ERRORS.sub("", text), or_last_line=name in failing) for name, text in journals.items()
+        name: last_errors(without_pod_errors(text), or_last_line=name in failing) for name, text in journals.items()
     }
     for name in failing_pods:
         # Only the kubelet knows about an invalid manifest or a missing image.
@@ -183,17 +186,25 @@ def _read_logs(
     return logs
 
 
-def _journal(host: Host, unit: str) -> str:
+def read_journal(host: Host, unit: str) -> str:
     command = ["journalctl", "--no-pager", "--quiet", "--output=cat", "--since=-5min", "--lines=400", "--unit", unit]
     return host.run(command, timeout=PROBE_SECONDS).out
 
 
+def without_pod_errors(journal: str) -> str:
+    return _POD_ERRORS.sub("", journal)
+
+
+def read_log_end(path: str, size: int = LOG_BYTES) -> tuple[float, str] | None:
+    """The modification time and the last bytes. None if the file has just been rotated."""
+    with suppress(OSError), open(path, "rb") as stream:
+        info = os.fstat(stream.fileno())
+        stream.seek(max(0, info.st_size - size))
+        return info.st_mtime, stream.read(size).decode("utf-8", "replace")
+    return None
+
+
 def _pod_log(host: Host, component: str) -> str:
     """The ends of the last two containers' logs, because the newest may not have failed yet."""
-    ends = []
-    for path in glob.glob(host.real(LOG_PATTERN.format(component=component))):
-        with suppress(OSError), open(path, "rb") as stream:
-            info = os.fstat(stream.fileno())
-            stream.seek(max(0, info.st_size - LOG_BYTES))
-            ends.append((info.st_mtime, stream.read(LOG_BYTES).decode("utf-8", "replace")))
+    ends = filter(None, map(read_log_end, glob.glob(host.real(LOG_PATTERN.format(component=component)))))
     return "\n".join(text for _modified, text in sorted(ends)[-2:])

@@ -95,10 +95,15 @@ def read_edits(host: Host) -> list[dict[str, Any]]:
     return [edit for edit in edits if edit["added"] or edit["removed"] or edit["settings"]]
 
 
-def _written_drop_ins(host: Host) -> dict[str, str]:
-    """The text of each drop-in file, according to the newest receipt that has them."""
+def read_drop_in_options(host: Host) -> Any:
+    """The `kubelet_config` of the newest receipt that has one."""
     written = {name: (host.identity(receipt_path(name)) or [0, 0])[1] for name in RECEIPTS}
-    options = read_receipt(host, max(written, key=written.__getitem__)).get("kubelet_config")
+    return read_receipt(host, max(written, key=written.__getitem__)).get("kubelet_config")
+
+
+def _written_drop_ins(host: Host) -> dict[str, str]:
+    """The text of each drop-in file, according to the receipts."""
+    options = read_drop_in_options(host)
     try:
         return {path: render(layer) for path, layer in plan_dropins(host, options).layers.items()}
     except (KubeadmError, KeyError, TypeError, AttributeError, ValueError):

@@ -11,13 +11,13 @@ from functools import cached_property
 from typing import Any
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
-from ..common.next_steps import OR, Manual, NextStep, Playbook, SetVariable, Shell, join_steps
+from ..common.next_steps import OR, THIS_HOST, Manual, NextStep, Playbook, SetVariable, Shell, join_steps
 from ..firewall import ports as pt
 from ..firewall import rules as rl
 from ..firewall.commands import ahead_of, by_hand
 from ..firewall.firewalld import REVERSE_PATH, STRICT_FORWARD, TRUSTED
 from ..firewall.openings import Opening, Target, Verdict, evaluate, owned_openings, with_openings
-from ..firewall.settings import IGNORE, MANAGE, FirewallSettings
+from ..firewall.settings import CHECK, IGNORE, MANAGE, FirewallSettings
 from ..pod_network.settings import CILIUM, FLANNEL
 from ..site.etcd_plan import EXTERNAL
 from ..site.facts import NodeInfo
@@ -226,25 +226,26 @@ def _closed_ports(context: PreflightContext, firewalls: Iterable[_Firewall]) -> 
         verdict = found.verdict
         programs = " and ".join(dict.fromkeys(chain.program for chain in found.chains))
         if verdict.closed or verdict.pods_closed:
-            what = _traffic_text(verdict.closed, verdict.pods_closed)
+            what = traffic_text(verdict.closed, verdict.pods_closed)
             text = f"its firewall ({programs}) blocks traffic that the cluster needs: {what}"
             yield Finding(found.host.name, "firewall", _level(context, found), text, _step(found, verdict))
         elif (verdict.unsure or verdict.pods_unsure) and _is_new(context, found):
             text = f"its firewall ({programs}) has rules that preflight cannot evaluate"
-            goals = [f"the other machines can reach {_traffic_text(verdict.unsure, ())}"] if verdict.unsure else []
-            goals += [f"it forwards {_traffic_text((), verdict.pods_unsure)}"] if verdict.pods_unsure else []
+            goals = [f"the other machines can reach {traffic_text(verdict.unsure, ())}"] if verdict.unsure else []
+            goals += [f"it forwards {traffic_text((), verdict.pods_unsure)}"] if verdict.pods_unsure else []
             yield warning(found.host.name, "firewall", text, f"Make sure that {', and that '.join(goals)}")
 
 
-def _traffic_text(needs: Sequence[pt.Need], pods: Sequence[rl.Traffic]) -> str:
+def traffic_text(needs: Sequence[pt.Need], pods: Sequence[rl.Traffic]) -> str:
     ports = ", ".join(dict.fromkeys(pt.port_text(need.protocol, need.ports) for need in needs))
     flows = ["traffic between pods" if one.source == one.destination else "traffic from nodes to pods" for one in pods]
     return " and ".join(filter(None, (ports, *dict.fromkeys(flows))))
 
 
-def _commands(verdict: Verdict) -> str:
+def allow_step(verdict: Verdict, host: str = THIS_HOST) -> str:
     """How to allow the traffic manually."""
-    steps = [NextStep("Run as root on the host: ", Shell(by_hand(verdict.openings)))] if verdict.openings else []
+    where = f"as root on {host or 'the host'}: "
+    steps = [NextStep(f"Run {where}", Shell(by_hand(verdict.openings), host))] if verdict.openings else []
     if {opening.program for opening in verdict.openings} & {rl.NFTABLES, rl.IPTABLES, rl.IP6TABLES}:
         steps[0] = NextStep(steps[0], " (and add the rules to your boot-time ruleset)")
     if verdict.overruled:
@@ -252,7 +253,7 @@ def _commands(verdict: Verdict) -> str:
         command = ahead_of(verdict.blockers, verdict.overruled)
         change = Manual(f"Change what takes precedence over the collection's rules ({names})")
         steps.insert(
-            0, NextStep(change, OR, ", or run as root on the host: ", Shell(command)) if command else NextStep(change)
+            0, NextStep(change, OR, f", or run {where}", Shell(command, host)) if command else NextStep(change)
         )
     return join_steps(" Then: ", steps)
 
@@ -264,9 +265,9 @@ def _step(found: _Firewall, verdict: Verdict) -> str:
             " to have this run open the ports",
             OR,
             ". Or: ",
-            _commands(verdict),
+            allow_step(verdict),
         )
-    return _commands(verdict)
+    return allow_step(verdict)
 
 
 def _global_settings(context: PreflightContext, firewalls: Iterable[_Firewall]) -> Iterator[Finding]:
@@ -306,7 +307,7 @@ def _controller(context: PreflightContext, firewalls: Iterable[_Firewall]) -> It
         verdict = evaluate(opened, [need], replace(found.target, pods=()))
         if verdict.closed:
             text = f"its firewall blocks this controller ({address}) from reaching the API on port {port}"
-            step = _commands(verdict)
+            step = allow_step(verdict)
             if found.host.firewall.mode == MANAGE and not verdict.overruled:
                 step = SetVariable("kube_host_firewall_clients").saying(f"Add {address} to kube_host_firewall_clients")
             yield warning(found.host.name, "firewall", text, step)
@@ -351,3 +352,15 @@ def check_firewalls(
         *_global_settings(context, firewalls),
         *_controller(context, firewalls),
     ], openings
+
+
+def blocking_chains(context: PreflightContext) -> Iterator[tuple[str, rl.Chain, Verdict]]:
+    """Each host and chain that blocks the cluster's traffic now, whatever kube_host_firewall would do about it."""
+    cluster = _cluster(context, ())
+    for host, node in context.hosts_with_facts():
+        if node.firewall and host.node_ip:
+            firewall = _firewall(replace(host, firewall=replace(host.firewall, mode=CHECK)), node, cluster)
+            verdicts = ((chain, evaluate([chain], firewall.needs, firewall.target)) for chain in firewall.chains)
+            yield from (
+                (host.name, chain, verdict) for chain, verdict in verdicts if verdict.closed or verdict.pods_closed
+            )

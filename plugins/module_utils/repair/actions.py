@@ -28,7 +28,7 @@ from .manifest import rewrite_manifest
 COMMAND_SECONDS = 180.0
 
 
-def _run(host: Host, *command: str) -> None:
+def run_command(host: Host, *command: str) -> None:
     result = host.run(list(command), timeout=COMMAND_SECONDS)
     if result.code:
         raise CommandError(
@@ -51,19 +51,19 @@ def _delete_logs(host: Host, mount: str) -> None:
     """Logs on another file system stay, because deleting them would not help."""
     _delete(rotated_logs(host, mount))
     if is_on(host.real(JOURNALS), host.real(mount)):
-        _run(host, "journalctl", f"--vacuum-size={repairs.JOURNAL_SIZE}")
+        run_command(host, "journalctl", f"--vacuum-size={repairs.JOURNAL_SIZE}")
 
 
 def _start(host: Host, unit: str) -> None:
     # systemd refuses to start a unit that has failed too often.
     host.run(["systemctl", "reset-failed", unit])
-    _run(host, "systemctl", "start", unit)
+    run_command(host, "systemctl", "start", unit)
 
 
 def _discard_files(host: Host, _target: str) -> None:
     for path in disposable(read_damaged(host.read_text)):
         remove(host.real(path))
-    _run(host, "systemctl", "try-restart", "kubelet")
+    run_command(host, "systemctl", "try-restart", "kubelet")
 
 
 def _signal(host: Host, daemon: str, number: signal.Signals) -> None:
@@ -74,11 +74,11 @@ def _signal(host: Host, daemon: str, number: signal.Signals) -> None:
 
 ACTIONS: dict[str, Callable[[Host, str], None]] = {
     repairs.DELETE_LOGS: _delete_logs,
-    repairs.ENABLE_SYSCTL: lambda host, name: _run(host, "sysctl", "-w", f"{name}=1"),
+    repairs.ENABLE_SYSCTL: lambda host, name: run_command(host, "sysctl", "-w", f"{name}=1"),
     repairs.RESUME: lambda host, daemon: _signal(host, daemon, signal.SIGCONT),
     repairs.DISCARD_FILES: _discard_files,
     repairs.START: _start,
-    repairs.RESTART: lambda host, unit: _run(host, "systemctl", "restart", unit),
+    repairs.RESTART: lambda host, unit: run_command(host, "systemctl", "restart", unit),
     # The kubelet starts its container again, which needs no API.
     repairs.RESTART_AGENT: lambda host, daemon: _signal(host, daemon, signal.SIGKILL),
     repairs.WRITE_MANIFEST: rewrite_manifest,

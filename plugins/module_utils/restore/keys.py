@@ -14,8 +14,9 @@ from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from ..common.next_steps import OR, NextStep, Playbook, Rerun
-from ..encryption.config import key_mark, parse
+from ..encryption.config import parse
 from ..errors import KubeadmError
+from ..host.shared_keys import key_mark
 
 SECRETBOX = "secretbox:"
 FIND_ON_HOSTS = (

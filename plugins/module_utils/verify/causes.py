@@ -51,12 +51,18 @@ PODS = ("system pods", "nodes", "node conditions", "probe pods", *TRAFFIC)
 CONTROL_PLANE = ("etcd process", "etcd", "kube-apiserver", "api", "kube-controller-manager", "kube-scheduler")
 NODE = ("containerd", "kubelet", "kubelet api", "kube-proxy", "running pods", *CONTROL_PLANE, *PODS)
 MACHINE = ("balancer services", "runtime service", "services", *NODE)
+DAEMONS = (
+    "containerd", "kubelet", "kube-proxy", "coredns", "api access", "etcd process", "kube-apiserver",
+    "kube-controller-manager", "kube-scheduler",
+)  # fmt: skip
 LEADERS = ("controllers", "scheduling")
 NEW_PODS = ("workload", "probe pods", *ADDONS)
 WRITES = ("kube-controller-manager", "kube-scheduler", *LEADERS, "nodes", "system pods", "coredns", *NEW_PODS)
 VIP = ("vip", "vip endpoint", "outside vip", "outside endpoint")
 API = ("kube-apiserver", "api", "api endpoint", "api access", "endpoint name", "proxy upstream", *VIP, *WRITES)
 PROXY_CLIENTS = ("api access", "kube-proxy", "proxy pods", *PODS)
+# These authenticate with a service account's token.
+TOKEN_CLIENTS = ("kube-proxy", "proxy pods", "system pods", "coredns", "service", "dns", *NEW_PODS)
 ONLY_OUTSIDE, NO_API_SERVER = "only clients outside the cluster are affected", "no API server"
 # One that only expires soon breaks nothing yet.
 INVALID_CERTIFICATE = "expired|not valid before|is absent|is damaged|not signed"
@@ -70,6 +76,8 @@ LAYERS = (
     Layer("memory", MACHINE),
     Layer("clocks", ("certificates", *MACHINE), LEADERS),
     Layer("kernel", ("probe pods", *TRAFFIC)),
+    Layer("agreement", ("certificates", *CONTROL_PLANE, "kubelet api"), ("token keys", *TOKEN_CLIENTS)),
+    Layer("token keys", (), TOKEN_CLIENTS),
     Layer("certificates", ("services", *NODE), ("api endpoint",), pattern=INVALID_CERTIFICATE),
     Layer("balancer services", ("local proxy",), VIP, "services", "haproxy|keepalived"),
     Layer("suspended balancer", ("local proxy",), VIP, "daemons", "haproxy|keepalived"),
@@ -82,7 +90,7 @@ LAYERS = (
     Layer("services", NODE),
     Layer("kubelet", NODE),
     Layer("static pods", (*CONTROL_PLANE, "nodes"), ("etcd cluster", "api endpoint")),
-    Layer("manifests", ("running pods", "api version")),
+    Layer("manifests", ("running pods", "api version", *CONTROL_PLANE)),
     Layer("running pods"),
     Layer("api version"),
     Layer("etcd data", CONTROL_PLANE),
@@ -163,21 +171,29 @@ def advisory(rows: Iterable[Row]) -> list[Row]:
     ]
 
 
+def has_failed_instance(row: Result) -> bool:
+    """A daemon that is down causes only a warning while other instances do its work."""
+    return bool(row["status"] == "fail" or (row["status"] == "warn" and row["check"] in DAEMONS))
+
+
 def layer_of(row: Result) -> Layer:
     return next((layer for layer in LAYERS if layer.has(row)), OTHER)
 
 
-def _hosts(row: Result) -> list[str]:
+def hosts_of(row: Result) -> list[str]:
     """A subject can be a host, a list of hosts or a connection such as "w1 -> w2 (IPv6)"."""
     return re.findall(r"(?<!\S)\w[\w.-]*", row["subject"])
 
 
 def _effects(layer: Layer, row: Result) -> list[Target]:
-    return [*((name, host) for name in layer.on_host for host in _hosts(row)), *((name, "") for name in layer.anywhere)]
+    return [
+        *((name, host) for name in layer.on_host for host in hosts_of(row)),
+        *((name, "") for name in layer.anywhere),
+    ]
 
 
 def _places(layer: Layer, row: Result) -> list[Target]:
-    return [(layer.name, host) for host in (*_hosts(row), "")]
+    return [(layer.name, host) for host in (*hosts_of(row), "")]
 
 
 def causes_first(rows: Sequence[Result]) -> list[dict[str, Any]]:

@@ -21,6 +21,7 @@ from .checks import ReadyzResponse
 READ_RETRY_SECONDS = 2.0
 # Probe pods must be deleted even if the API has a problem at that moment.
 DELETE_RETRY_SECONDS = 30.0
+TOKEN_KEYS = "/openid/v1/jwks"  # noqa: S105 - a path
 
 
 def _stop(number: int, _frame: object) -> None:
@@ -76,6 +77,15 @@ class ApiClients:
     def read_version(self, url: str) -> str:
         """The version of the API server at exactly this address, or "" if it does not respond."""
         return str(version_of(self._open([url], 0))["version"])
+
+    def read_token_keys(self, url: str) -> frozenset[str]:
+        """The IDs of the service account keys that the API server at this address accepts. Empty if it does not say."""
+        try:
+            api = self._open([url], 0)
+            response = api.raw("GET", TOKEN_KEYS, accept="*/*", retry=False)
+            return frozenset(str(key.get("kid")) for key in api.parsed(response, "GET", TOKEN_KEYS).get("keys") or ())
+        except KubeadmError:
+            return frozenset()
 
     def now(self) -> float:
         """The API server's time, which decides whether a token has expired."""

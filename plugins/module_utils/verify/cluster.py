@@ -19,6 +19,7 @@ from ..kube.client import KubeApi
 from ..kube.node import Node, read_node
 from ..kube.node_heartbeat import LEASES
 from .addons import ANY_RECORD, DEPLOYMENTS, check_addons
+from .agreement import check_token_keys
 from .checks import (
     SHORT_PATIENCE_SECONDS,
     BootstrapTokenStatus,
@@ -70,6 +71,7 @@ class ClusterChecks:
     diagnose: Callable[[Sequence[Mapping[str, Any]]], list[Row]] = lambda _nodes: []
     # The version of the API server at a base URL.
     read_version: Callable[[str], str] = lambda _url: ""
+    read_token_keys: Callable[[str], frozenset[str]] = lambda _url: frozenset()
     turn: int = 0  # shifts the sample of nodes
     nodes: tuple[Node, ...] = ()
     has_addons: bool = False
@@ -112,7 +114,9 @@ class ClusterChecks:
             responses = list(pool.map(lambda item: self.check_readyz(*item), urls))
             ready = {response.subject: response.url for response in responses if response.status == 200}
             versions = dict(zip(ready, pool.map(self.read_version, ready.values())))
+            keys = dict(zip(ready, pool.map(self.read_token_keys, ready.values())))
         rows = check_api_servers(responses, vip.result() if vip else None)
+        rows += check_token_keys({name: served for name, served in keys.items() if served})
         return [*rows, *check_api_versions(versions, self.nodes, self.expected.version)]
 
     def _ask(self, path: str) -> str:

@@ -64,7 +64,7 @@ def _check_control_plane(api: KubeApi) -> Iterator[Row]:
 def _check_system_pods(
     api: KubeApi, nodes: Sequence[Node], node_count: int, expected: ExpectedCluster
 ) -> Iterator[Row]:
-    read_log = partial(_read_log, api, {node.name for node in nodes if node.ready or lacks_network(node.reason)})
+    read_log = partial(read_pod_log, api, {node.name for node in nodes if node.ready or lacks_network(node.reason)})
     agents = []
     for agent, (namespace, label) in AGENTS.items():
         is_ours = expected.pod_network or agent == "kube-proxy"
@@ -89,24 +89,30 @@ def check_upstream_dns(api: KubeApi) -> list[Row]:
         pods = [pod for pod in api.list(PODS) if is_ready(pod)][: system_pods.LOGS_READ]
     except (ApiError, UnreachableError):
         return []
-    return check_forwarding("\n".join(_read_log(api, {pod["spec"]["nodeName"]}, pod) for pod in pods))
+    return check_forwarding("\n".join(read_pod_log(api, {pod["spec"]["nodeName"]}, pod) for pod in pods))
 
 
-def _failing_container(pod: Object) -> str:
+def _failing_container(pod: Object) -> Object:
     """The first one that is not ready. Those after a failing init container have never started, and have no log."""
     status = pod.get("status") or {}
-    containers = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
-    return str(next((one for one in containers if not one.get("ready")), pod["spec"]["containers"][0])["name"])
+    containers: list[Object] = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
+    first: Object = pod["spec"]["containers"][0]
+    return next((container for container in containers if not container.get("ready")), first)
 
 
-def _read_log(api: KubeApi, working_nodes: set[str], pod: Object) -> str:
+def read_pod_log(api: KubeApi, working_nodes: set[str], pod: Object) -> str:
     """The request goes through the kubelet, so it would hang on a node that is down."""
     if pod["spec"].get("nodeName") not in working_nodes:
         return ""
     path = f"/api/v1/namespaces/{pod['metadata']['namespace']}/pods/{pod['metadata']['name']}/log"
-    query = {**LOG_QUERY, "container": _failing_container(pod)}
-    try:
-        response = api.raw("GET", path, query=query, accept="*/*", retry=False)
-    except UnreachableError:
-        return ""
-    return response.body.decode("utf-8", "replace") if response.status == 200 else ""
+    container, log = _failing_container(pod), ""
+    # A container that has just restarted may not have reached its error yet.
+    has_restarted = container.get("restartCount") and "running" in (container.get("state") or {})
+    for run in [{"previous": "true"}, {}] if has_restarted else [{}]:
+        query = {**LOG_QUERY, "container": container["name"], **run}
+        try:
+            response = api.raw("GET", path, query=query, accept="*/*", retry=False)
+        except UnreachableError:
+            break
+        log += response.body.decode("utf-8", "replace") if response.status == 200 else ""
+    return log

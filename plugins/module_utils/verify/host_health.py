@@ -40,6 +40,8 @@ class HostHealth:
     outdated_pods: Mapping[str, Sequence[str]] = field(default_factory=dict)
     # The defect of each binary or image, by path or reference.
     damaged_software: Mapping[str, str] = field(default_factory=dict)
+    # The fingerprints of the keys in each file that the control planes share.
+    key_marks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     leaked_addresses: int = 0
     # The space that deleting old logs would free.
     old_log_bytes: int = 0
@@ -76,6 +78,7 @@ def parse_health(name: str, node: Mapping[str, Any]) -> HostHealth:
         errors=health["errors"],
         outdated_pods=health.get("outdated_pods", {}),
         damaged_software=health.get("damaged_software", {}),
+        key_marks={path: tuple(marks) for path, marks in health.get("key_marks", {}).items()},
         leaked_addresses=health.get("leaked_addresses", 0),
         old_log_bytes=health.get("old_log_bytes", 0),
         logs={daemon: read_log(node, daemon) for daemon in health["logs"]},

@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ..common.report_rows import Row, names
+from .agreement import check_agreement
 from .checks import HostResults
 from .daemons import check_daemons, check_etcd_speed, check_static_pods
 from .damaged_files import check_files, check_software
@@ -31,6 +32,7 @@ def diagnose_hosts(results: HostResults, control_planes: Sequence[str], etcd_mem
     rows += [row for host in hosts for row in check_manifests(host)]
     rows += [row for host in hosts for row in check_files(host, control_planes, etcd_members)]
     rows += [row for host in hosts for row in check_software(host)]
+    rows += check_agreement(hosts, control_planes, etcd_members)
     summaries = (
         ("machines", machines, "disks, memory, clocks and kernel settings"),
         ("daemons", daemons, "all respond"),

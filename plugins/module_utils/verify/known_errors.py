@@ -225,3 +225,9 @@ def repair_for(messages: Iterable[str], source: LogSource) -> NextStep | None:
         if source.daemon in error.daemons and re.search(error.pattern, text, re.MULTILINE):
             return error.repair(source)
     return None
+
+
+def names_its_cause(messages: Iterable[str]) -> bool:
+    """Whether an error has a repair that needs no further diagnosis. The others only say where to look."""
+    text, vague = "\n".join(messages), (_fix_settings, _enable_cri, _restore_software, _stop_other_process)
+    return any(error.repair not in vague and re.search(error.pattern, text, re.MULTILINE) for error in KNOWN_ERRORS)

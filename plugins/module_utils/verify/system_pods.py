@@ -37,7 +37,7 @@ def _runs(pod: Object) -> bool:
     return bool(containers) and not is_finished(pod) and all(container.get("ready") for container in containers)
 
 
-def _state(pod: Object) -> str:
+def pod_state(pod: Object) -> str:
     status = pod.get("status") or {}
     containers = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
     states = [state for entry in containers if not entry.get("ready") for state in (entry.get("state") or {}).values()]
@@ -56,8 +56,8 @@ def check_agent(agent: str, pods: Sequence[Object], nodes: Sequence[Node], read_
         if pod := by_node.get(node):
             log = last_errors(read_log(pod), or_last_line=True) if number < LOGS_READ else []
             restart = NextStep("Restart it: ", restart_agent(agent, node))
-            step = repair_for([_state(pod), *log], LogSource(agent, node)) or restart
-            yield Row(CHECK, node, "fail", f"{agent}: {_state(pod)}", step, PATIENCE_SECONDS, tuple(log))
+            step = repair_for([pod_state(pod), *log], LogSource(agent, node)) or restart
+            yield Row(CHECK, node, "fail", f"{agent}: {pod_state(pod)}", step, PATIENCE_SECONDS, tuple(log))
         else:
             describe = Shell(f"kubectl -n {AGENTS[agent][0]} describe daemonset {agent}", CONTROLLER)
             step = NextStep("Check its node selector, tolerations and events: ", describe)
@@ -101,7 +101,7 @@ def check_coredns(deployment: Object, pods: Sequence[Object], read_log: ReadLog)
         yield hint("coredns", "CoreDNS", "is scaled to 0 replicas", NextStep(scale))
     elif failing:
         log = last_errors(read_log(failing[0]), or_last_line=True)
-        found = f"{len(current) - len(failing)} of {len(current)} pods are ready: {_state(failing[0])}"
+        found = f"{len(current) - len(failing)} of {len(current)} pods are ready: {pod_state(failing[0])}"
         edit = Shell("kubectl -n kube-system edit configmap coredns", CONTROLLER)
         step = NextStep("Restart it: ", RESTART_DNS, OR, ". If it rejects its configuration: ", edit)
         if any("Corefile" in line or "plugin/loop" in line for line in log):

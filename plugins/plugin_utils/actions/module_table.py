@@ -25,6 +25,7 @@ READS = {
     "endpoint_info",
     "etcd_gate",
     "etcd_info",
+    "host_profile_info",
     "machine_info",
     "support_info",
     "thanos_bucket",
@@ -81,6 +82,7 @@ API = {
     "pod_network_info": False,
     "pod_network_node": True,
     "pod_network_removal": True,
+    "system_objects_info": False,
 }
 # These modules are skipped if their receipt is valid. The result then has these keys as empty lists.
 RECEIPTS = {

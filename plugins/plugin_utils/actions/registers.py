@@ -60,6 +60,7 @@ DIFF_ROLES = {
 VERIFY_FACTS = "__kube_verify_node"
 BACKUP_STATUS = "__etcd_backup_seen"
 VERIFY_CERTIFICATES = "__kube_verify_certificates"
+VERIFY_PROFILE = "__kube_verify_profile"
 VERIFY_BALANCER = "__kube_verify_balancer"
 # Newest first.
 LATEST_FACTS = (VERIFY_FACTS, PREFLIGHT_FACTS)

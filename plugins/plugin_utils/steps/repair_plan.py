@@ -8,7 +8,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.file_plan import FileRequest, plan_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.plan import plan_repairs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import VERIFY_FACTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import host_results, read_snapshot
@@ -22,4 +24,8 @@ class Step(OperationStep):
         snapshot = read_snapshot(task_vars)
         results = host_results(task_vars, [machine.name for machine in snapshot.responding], VERIFY_FACTS)
         reports = {name: result.get("node") for name, result in results.items()}
-        return plan_repairs(snapshot, self.roll_options(snapshot, task_vars), reports)
+        options = self.roll_options(snapshot, task_vars)
+        paths, source = (self.option(name, task_vars) for name in ("repair_files", "repair_source"))
+        if paths is None and source is None:
+            return plan_repairs(snapshot, options, reports)
+        return plan_files(snapshot, options, FileRequest(as_names(paths or ""), str(source or "")), reports)

@@ -31,11 +31,13 @@ Options:
     certificate_warn_days: Warn about certificates that expire within this many days.
     certificate_fail_days: Fail if a certificate expires within this many days.
     diagnosis: How the hosts' `health` facts count: `full`, `advisory` (they never cause a failure) or `none`.
+    compares: If a comparison can explain a failure, neither print nor fail, but leave that to `verify_result`.
     output: With `table`, print a table. With `json`, print the JSON document as a single line that starts with
         `{"verify":`.
     output_file: Path of a file on the controller to which the JSON document is written. If empty, no file is written.
 
 Results:
+    comparison, report: In that case, what to compare, and the `rows`, `notes` and `seconds`.
     counts: How many rows have each status.
     msg: Summary, and the names of the failed checks.
 """
@@ -76,18 +78,16 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.local_proxie
     mark_outside_failures,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
     BACKUP_STATUS,
+    LAYOUT,
     PLAYBOOK_OPTIONS,
     VERIFY_BALANCER,
     VERIFY_CERTIFICATES,
     VERIFY_FACTS,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import table as certificate_table
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import with_version
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.guard_switch import wants_eviction_guard
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify import table as verify_table
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import (
     ClosingRun,
     excuse_unfinished,
@@ -96,8 +96,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing impo
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.report_file import (
     certificates_of,
     failure_reason,
-    write_document,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.result import OUTPUT_SPEC, ReportStep
 
 Result = Mapping[str, Any]
 SPEC: dict[str, Any] = {
@@ -121,8 +121,8 @@ SPEC: dict[str, Any] = {
     "certificate_warn_days": {"type": "float", "default": 30.0},
     "certificate_fail_days": {"type": "float", "default": 7.0},
     "diagnosis": {"type": "str", "choices": causes.DEPTHS, "default": causes.FULL},
-    "output": {"type": "str", "choices": ["table", "json"], "default": "table"},
-    "output_file": {"type": "path", "default": ""},
+    "compares": {"type": "bool", "default": False},
+    **OUTPUT_SPEC,
 }
 
 
@@ -257,7 +257,18 @@ def _failed_call(check: str, result: Result, step: str) -> Row:
     return Row(check, "cluster", "fail", failure_reason(result), read_step(result.get("error") or {}, "next") or step)
 
 
-class Step(PlanAction):
+def _comparison(rows: list[dict[str, Any]], results: Result, options: Result, task_vars: Result) -> dict[str, Any]:
+    if not any(map(causes.has_failed_instance, rows)):
+        return {}
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.comparison_scope import comparison_scope  # noqa: PLC0415 - a healthy run need not compile it
+
+    roles = {name: task_vars[LAYOUT]["host_roles"].get(name) for name, node in results.items() if node}
+    return comparison_scope(
+        rows, {name: list(own) for name, own in roles.items() if own}, with_warnings=options["diagnosis"] == causes.FULL
+    )
+
+
+class Step(ReportStep):
     SPEC = SPEC
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
@@ -284,14 +295,7 @@ class Step(PlanAction):
         rows = causes.causes_first(rows)
         notes += causes.untested(rows)
         seconds = {**(options["cluster"].get("seconds") or {}), **(options["addons"].get("seconds") or {})}
-        document = self.messages.complete(with_version(verify_table.document(rows, notes, seconds)))
-        as_json = options["output"] == "json"
-        self.messages.display(verify_table.one_line(document) if as_json else verify_table.table(rows, notes))
-        if options["output_file"]:
-            write_document(options["output_file"], document, "The result of verify")
-        # Everything has been printed. The result repeats only the failed rows, for their next steps.
-        result = {"counts": document["verify"]["counts"], "msg": verify_table.verdict(rows)}
-        if not document["verify"]["ok"]:
-            failed = [row for row in rows if row["status"] == "fail"]
-            result.update(failed=True, rows=failed, msg=f"{result['msg']}: {verify_table.failing(rows)}")
-        return result
+        report = {"rows": rows, "notes": notes, "seconds": seconds}
+        if options["compares"] and (scope := _comparison(rows, results, options, task_vars)):
+            return {"report": report, "comparison": scope}
+        return self.publish(report, options)

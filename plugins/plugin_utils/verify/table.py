@@ -70,9 +70,12 @@ def one_line(value: Mapping[str, Any]) -> str:
 
 
 def _lines(row: Row, mark: str) -> list[tuple[str, str, str, str]]:
-    found = textwrap.wrap(row["found"], FOUND_WIDTH) or [""]
+    found = textwrap.wrap(row["found"], FOUND_WIDTH, break_on_hyphens=False) or [""]
     for line in row.get("evidence") or ():
         found += textwrap.wrap(line, FOUND_WIDTH, initial_indent="| ", subsequent_indent="|   ")
+    for key, label in (("differences", "differs: "), ("changes", "changed ")):
+        for line in row.get(key) or ():
+            found += wrap(line, FOUND_WIDTH, initial_indent=label, subsequent_indent="   ")
     if row["next_step"]:
         found += wrap(read_step(row), FOUND_WIDTH, initial_indent="-> ", subsequent_indent="   ")
     subject = textwrap.wrap(row["subject"], SUBJECT_WIDTH) or [""]

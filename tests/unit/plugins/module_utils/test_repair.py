@@ -20,6 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import merge
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.light_repair import LightRepair
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_catalog import REPLACED
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.pod_addresses import leaked_reservations
@@ -30,7 +31,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair import manifest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.actions import ACTIONS, carry_out
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.plan import VERIFIED_GROUP, plan_repairs
-from tests.unit.doubles.processes import API_UID, run_container, run_namesakes, run_unit
+from tests.unit.doubles.processes import API_UID, run_container, run_namesakes, run_unit, write
 from tests.unit.plugins.module_utils.test_verify_hosts import DISK, HEALTHY, crashed, health
 
 ROLES = {"cp1": ("control_plane", "etcd"), "w1": ("worker",), "w2": ("worker",), "lb1": ("load_balancer",)}
@@ -269,7 +270,7 @@ class GeneratingPods(StaticPodHost):
 
 def test_a_manifest_gets_the_stored_settings_and_its_own_hosts_version(tmp_path: Path) -> None:
     host, pods = RepairedHost(tmp_path), GeneratingPods()
-    host.put("/var/lib/quorum-kubeadm/bundle.json")
+    write(host, f"{paths.STATIC_PODS}/kube-scheduler.yaml", "broken")
     api = pods.files["kube-apiserver"]
     stored = {"apiVersion": "v1beta4", "kubernetesVersion": "v1.37.3", "scheduler": {"extraArgs": []}}
     manifest.rewrite_manifest(host, "kube-scheduler", pods, lambda: stored)
@@ -277,7 +278,7 @@ def test_a_manifest_gets_the_stored_settings_and_its_own_hosts_version(tmp_path:
     assert init["localAPIEndpoint"] == {"advertiseAddress": "192.0.2.11"}
     assert cluster == {**stored, "kubernetesVersion": "v1.36.3"}
     assert pods.files["kube-apiserver"] == api
-    assert host.read_text(manifest.REPLACED.format(component="kube-scheduler")) == "broken"
+    assert [path.read_text() for path in Path(host.real(REPLACED)).iterdir()] == ["broken"]
 
 
 @pytest.mark.parametrize(("component", "stored"), [("kube-controller-manager", {"a": 1}), ("kube-scheduler", {})])
@@ -289,3 +290,29 @@ def test_a_manifest_is_not_written_from_settings_that_may_be_wrong(
     with pytest.raises(RefusedError):
         manifest.rewrite_manifest(host, component, pods, lambda: stored)
     assert pods.files == GeneratingPods().files
+
+
+@pytest.mark.parametrize("problem", ["", "it is not running"])
+def test_a_named_api_server_manifest_is_written_without_an_api_but_only_if_it_is_down(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, problem: str
+) -> None:
+    host, pods = RepairedHost(tmp_path), GeneratingPods()
+    before = pods.files["kube-apiserver"]
+    monkeypatch.setattr(pods, "health_problem", lambda _component, text: problem if text == before else "")
+    monkeypatch.setattr(manifest, "DOWN_SECONDS", 0)
+    monkeypatch.setattr(manifest, "read_versions", lambda _host: {"kubeadm_version": "1.36.3"})
+    config: list[dict[str, Any]] = [
+        {"kind": "InitConfiguration", "localAPIEndpoint": {"advertiseAddress": "192.0.2.11"}},
+        {"kind": "ClusterConfiguration", "kubernetesVersion": "v1.37.3"},
+    ]
+
+    def no_api() -> dict[str, Any]:
+        raise CommandError("The API is down")
+
+    if problem:
+        manifest.rewrite_manifest(host, "kube-apiserver", pods, no_api, config)
+        assert json.loads(pods.files["kube-apiserver"])[1]["kubernetesVersion"] == "v1.36.3"
+    else:
+        with pytest.raises(RefusedError, match="does not stop a working kube-apiserver"):
+            manifest.rewrite_manifest(host, "kube-apiserver", pods, no_api, config)
+        assert pods.files["kube-apiserver"] == before

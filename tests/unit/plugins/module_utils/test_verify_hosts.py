@@ -41,6 +41,7 @@ HEALTHY: dict[str, Any] = {
         "kubelet_config": {},
         "suspended": {},
         "errors": {},
+        "key_marks": {},
         "outdated_pods": {},
         "leaked_addresses": 0,
         "old_log_bytes": 0,

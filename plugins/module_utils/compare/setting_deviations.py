@@ -1,0 +1,234 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Compare the live settings of a host with the inventory and with its peers. Pure."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from ..common.next_steps import Manual, NextStep, Playbook, Shell
+from ..common.report_rows import names
+from ..firewall.rules import network
+from ..host import config_catalog as catalog
+from ..verify.repairs import restart_agent
+from . import host_settings as kinds
+from .deviation import Deviation, describe_lines, distinct_terms
+from .file_deviations import differing_lines
+from .peers import ComparedHost, peers_of
+
+# The interfaces that an agent creates, by the start of their names.
+_AGENTS = {"flannel": "flannel", "vxlan": "calico-node", "cilium": "cilium"}
+# A setting of these kinds exists only while its interface or process does, so its absence says nothing.
+_DEPENDENT = (kinds.MTU, kinds.OFFLOAD, kinds.ADDRESS, kinds.SYSCTL, kinds.PORT, kinds.VERSION, kinds.MOUNT)
+
+
+@dataclass(frozen=True)
+class Networks:
+    """The addresses that the cluster's traffic goes to."""
+
+    # The pod and Service networks.
+    internal: tuple[str, ...]
+    # The machines and the VIP.
+    machines: tuple[str, ...]
+
+
+def overlaps(address: str, networks: Iterable[str]) -> bool:
+    try:
+        own = network(address)
+    except ValueError:
+        return False
+    return any(own.version == network(other).version and own.overlaps(network(other)) for other in networks)
+
+
+@dataclass(frozen=True)
+class Setting:
+    """One that differs. None means that it does not exist."""
+
+    host: ComparedHost
+    name: str
+    own: str | None
+    expected: str | None
+
+    def run(self, *words: str | None) -> NextStep:
+        command = shlex.join(word or "" for word in words)
+        return NextStep(f"On {self.host.name}: ", Shell(command, self.host.name))
+
+    def by_agent(self, interface: str) -> NextStep | None:
+        agent = next((agent for prefix, agent in _AGENTS.items() if interface.startswith(prefix)), "")
+        return NextStep(f"Have {agent} set it up again: ", restart_agent(agent, self.host.name)) if agent else None
+
+
+def _undo_route(setting: Setting) -> NextStep:
+    if setting.expected is None:
+        return setting.run("ip", "route", "delete", *(setting.own or "").split())
+    by_agent = setting.by_agent(setting.expected.partition(" dev ")[2])
+    return by_agent or setting.run("ip", "route", "replace", *setting.expected.split())
+
+
+def _undo_link(setting: Setting) -> NextStep:
+    return setting.by_agent(setting.name) or setting.run("ip", "link", "set", setting.name, "up")
+
+
+def _undo_port(setting: Setting) -> NextStep:
+    show = Shell(f"ss -ltnp 'sport = {setting.name}'", setting.host.name)
+    return NextStep(f"On {setting.host.name}, find the process with ", show, ", and ", Manual("stop it"))
+
+
+def _undo_mount(setting: Setting) -> NextStep:
+    point = f'"$(findmnt --noheadings --first-only --output TARGET --target {setting.name})"'
+    remount = Shell(f"mount -o remount,bind,{setting.expected} {point}", setting.host.name)
+    return NextStep(f"On {setting.host.name}: ", remount, ". Check /etc/fstab too")
+
+
+def _undo_mask(setting: Setting) -> NextStep:
+    command = " && ".join(f"systemctl {verb} {setting.name}" for verb in ("unmask", "unmask --runtime", "start"))
+    return NextStep(f"Unless it was stopped on purpose, on {setting.host.name}: ", Shell(command, setting.host.name))
+
+
+_UNDO: dict[str, Callable[[Setting], str]] = {
+    kinds.LINK: _undo_link,
+    kinds.ADDRESS: _undo_link,
+    kinds.ROUTE: _undo_route,
+    kinds.ROUTING_RULE: lambda rule: rule.run(
+        "ip", "rule", "add" if rule.own is None else "delete", *rule.name.split()
+    ),
+    kinds.NEIGHBOR: lambda entry: entry.run(
+        "ip", "neighbor", "delete", entry.name, "dev", entry.host.profile["uplink"]
+    ),
+    kinds.QDISC: lambda qdisc: qdisc.run("tc", "qdisc", "delete", "dev", qdisc.name, "root"),
+    kinds.MTU: lambda link: link.run("ip", "link", "set", link.name, "mtu", link.expected),
+    kinds.SYSCTL: lambda sysctl: sysctl.run("sysctl", "-w", f"{sysctl.name}={sysctl.expected}"),
+    kinds.OFFLOAD: lambda link: link.run("ethtool", "-K", link.name, "tx-checksum-ip-generic", link.expected),
+    kinds.MOUNT: _undo_mount,
+    kinds.PORT: _undo_port,
+    kinds.UNIT: _undo_mask,
+    kinds.VERSION: lambda version: f"Install version {version.expected} of {version.name} on {version.host.name}",
+}
+
+
+def _component(kind: str, name: str) -> str:
+    if kind == kinds.PORT:
+        return kinds.PORTS[int(name)]
+    if kind == kinds.UNIT or (kind == kinds.VERSION and name in (catalog.KUBELET, catalog.RUNTIME)):
+        return name
+    is_machine = kind in (kinds.MOUNT, kinds.VERSION) or (kind == kinds.SYSCTL and not name.startswith("net."))
+    return catalog.MACHINE if is_machine else catalog.NETWORK
+
+
+def _owns_route(host: ComparedHost, destination: str) -> bool:
+    """A node has no route to its own pod subnet before its first pod has started."""
+    own = [
+        entry.address
+        for entry in host.facts.addresses
+        if entry.interface == "cni0" or kinds.OVERLAY.match(entry.interface)
+    ]
+    return overlaps(destination, own)
+
+
+def _route_peers(host: ComparedHost, peers: list[ComparedHost], name: str, networks: Networks) -> list[ComparedHost]:
+    routes = [peer.profile["settings"][kinds.ROUTE].get(name, "") for peer in (host, *peers)]
+    if name.endswith("/0") or not overlaps(name, networks.internal):
+        # Hosts in another subnet have other gateways.
+        return [peer for peer in peers if peer.profile["subnet"] == host.profile["subnet"]]
+    if not any(routes[1:]):
+        return [] if routes[0].endswith(" dev cni0") else peers
+    is_own = _owns_route(host, name) or any(f" via {host.address} " in route for route in routes)
+    return [] if is_own else [peer for peer in peers if not _owns_route(peer, name)]
+
+
+def _is_harmful(kind: str, setting: Setting, networks: Networks) -> bool:
+    """Whether the host's value can break traffic or a component, as opposed to only being different."""
+    addresses = (*networks.internal, *networks.machines)
+    rules = {
+        kinds.ROUTE: overlaps(setting.name, addresses) and not (setting.name.endswith("/0") and setting.own),
+        kinds.NEIGHBOR: overlaps(setting.name, addresses),
+        kinds.ROUTING_RULE: "fwmark" not in setting.name or " not " in setting.name,
+        kinds.MOUNT: setting.own != "rw,exec",
+        kinds.OFFLOAD: setting.own == "on",
+        kinds.SYSCTL: not (setting.name.endswith(("forwarding", "ip_forward")) and setting.own == "1"),
+        kinds.VERSION: False,
+    }
+    return rules.get(kind, True)
+
+
+def _is_reported(kind: str, setting: Setting) -> bool:
+    """A host that lacks its peers' problem has no problem."""
+    if setting.own is None:
+        return kind in (kinds.ROUTE, kinds.ROUTING_RULE) or (kind == kinds.LINK and setting.name != "cni0")
+    return setting.own not in ("up", "set", "not masked")
+
+
+def _describe(setting: Setting, others: str) -> str:
+    if setting.own is None:
+        return f"is missing, unlike on {others}"
+    if setting.expected is None:
+        return f"{f'(`{setting.own}`) ' if setting.own else ''}does not exist on {others}"
+    return f"is `{setting.own}`, but `{setting.expected}` on {others}"
+
+
+def _compare(
+    host: ComparedHost, peers: list[ComparedHost], kind: str, name: str, networks: Networks
+) -> Deviation | None:
+    def value(source: ComparedHost) -> str | None:
+        text = source.profile["settings"][kind].get(name)
+        return None if text is None else str(text).replace(kinds.UPLINK, host.profile["uplink"])
+
+    if kind == kinds.ROUTE:
+        peers = _route_peers(host, peers, name, networks)
+    elif kind in _DEPENDENT or name == "cni0":
+        peers = [peer for peer in peers if value(peer) is not None]
+    values = {value(peer) for peer in peers}
+    if len(values) != 1 or value(host) in values:
+        return None
+    setting = Setting(host, name.replace(kinds.UPLINK, host.profile["uplink"]), value(host), values.pop())
+    if not _is_reported(kind, setting):
+        return None
+    found, terms = _describe(setting, names(peer.name for peer in peers)), distinct_terms([setting.name], ())
+    deviation = Deviation(
+        host.name, _component(kind, name), f"the {kind} {setting.name}", found, _UNDO[kind](setting), terms
+    )
+    return replace(deviation, is_harmful=_is_harmful(kind, setting, networks))
+
+
+def _running_flags(host: ComparedHost, hosts: Sequence[ComparedHost]) -> Iterator[Deviation]:
+    """The files may be right, but not have been read yet."""
+    flags = {peer.name: peer.profile["settings"][kinds.FLAG].get(catalog.KUBELET, "").splitlines() for peer in hosts}
+    references = [(peer, flags[peer.name]) for peer in peers_of(host, hosts, catalog.KUBELET) if flags[peer.name]]
+    added, missing = (
+        differing_lines(host, flags[host.name], references) if flags[host.name] and references else ([], [])
+    )
+    if added or missing:
+        found = f"differs from {names(peer.name for peer, _flags in references)}: it {describe_lines(added, missing)}"
+        undo = NextStep(
+            "Apply the inventory's flags: ", Playbook("rolling_restart", nodes=host.name, restart_kubelet=True)
+        )
+        yield Deviation(host.name, catalog.KUBELET, "the running kubelet", found, undo)
+
+
+def _against_inventory(host: ComparedHost) -> Iterator[Deviation]:
+    for step in host.profile["setting_edits"]:
+        found, undo = f"differs from the inventory (pending: {step})", NextStep("Run ", Playbook("site"))
+        if step.startswith("hostname "):
+            command = Shell(
+                f"hostnamectl set-hostname {shlex.quote(host.name)} && systemctl try-restart kubelet", host.name
+            )
+            found, undo = f"is {host.facts.hostname}", NextStep(f"On {host.name}: ", command)
+            terms = (host.facts.hostname,)
+            yield Deviation(
+                host.name, catalog.KUBELET, "the hostname", found, undo, terms, is_drift=True, is_harmful=True
+            )
+        else:
+            component = catalog.NETWORK if " net." in step else catalog.MACHINE
+            yield Deviation(host.name, component, "a kernel setting", found, undo, is_drift=True)
+
+
+def compare_settings(host: ComparedHost, hosts: Sequence[ComparedHost], networks: Networks) -> Iterator[Deviation]:
+    yield from _against_inventory(host)
+    for kind in _UNDO:
+        for name in sorted({name for peer in hosts for name in peer.profile["settings"][kind]}):
+            if deviation := _compare(host, peers_of(host, hosts, _component(kind, name)), kind, name, networks):
+                yield deviation
+    yield from _running_flags(host, hosts)

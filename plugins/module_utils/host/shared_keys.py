@@ -1,0 +1,41 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Fingerprint the keys that must be identical on all control planes. No key leaves the host."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+
+from ..common import pem
+from .damaged_files import ENCRYPTION_KEYS, SHARED_KEYS, damage
+from .host import Host
+
+_KEY_FIELD = re.compile(r"""\b(name|secret)["']?:\s*["']?([^\s"',}]+)""")
+
+
+def key_mark(secret: str) -> str:
+    """A truncated hash that identifies a key without revealing its random bytes."""
+    return hashlib.sha256(f"quorum.kubeadm {secret}".encode()).hexdigest()[:16]
+
+
+def pem_marks(text: str) -> list[str]:
+    return [key_mark(pem.body(block)) for block in pem.all_blocks(text)]
+
+
+def encryption_marks(text: str) -> list[str]:
+    """The key that encrypts comes first. Its name counts too, because etcd's values refer to a key by its name."""
+    fields = _KEY_FIELD.findall(re.sub(r"(?m)^\s*#.*", "", text))
+    names, secrets = ([value for kind, value in fields if kind == wanted] for wanted in ("name", "secret"))
+    return list(dict.fromkeys(key_mark(f"{name} {secret}") for name, secret in zip(names, secrets)))
+
+
+def read_key_marks(host: Host) -> dict[str, list[str]]:
+    """By path. Other checks report a file that is missing or damaged."""
+    marks = {}
+    for path in (*SHARED_KEYS, ENCRYPTION_KEYS):
+        text = host.read_text(path)
+        if text and not damage(path, text):
+            marks[path] = encryption_marks(text) if path == ENCRYPTION_KEYS else pem_marks(text)
+    return marks
