@@ -21,6 +21,9 @@
   ansible.builtin.import_playbook: phases/plan.yml
   vars:
     plan_step: repair_plan
+    plan_arguments:
+      files: "{{ lookup('quorum.kubeadm.option', 'repair_files', default=omit) }}"
+      source: "{{ lookup('quorum.kubeadm.option', 'repair_source', default=omit) }}"
     plan_facts: repair/facts
     inspect_balancers: false
     inspect_drains: false

@@ -77,13 +77,14 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import ADMIN_CONF
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.enable_host import EnablingHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.enable_plan import DECRYPTING
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.host import decode_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.disabled_addons import ADMIN_CONF, API_SECONDS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.disabled_addons import API_SECONDS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import StaticPodRunner
 

@@ -76,7 +76,7 @@ class Node(Host):
         params["files"] = [file | {"path": "/etc/containerd/config.toml", "content": RUNTIME_CONFIG}]
         write(self, receipts.receipt_path("containerd"), json.dumps({"params": params}))
 
-    def run(self, argv: list[str], _timeout: float = 0, **_options: float) -> Result:  # type: ignore[override]
+    def run(self, argv: list[str], timeout: float = 0) -> Result:
         self.commands.append(" ".join(argv))
         outputs = {"ip -json": json.dumps(self.links), "ip -4 route": "\n".join(self.routes), **self.outputs}
         return Result(0, next((text for start, text in outputs.items() if self.commands[-1].startswith(start)), ""), "")

@@ -37,7 +37,7 @@
         timeout: 5
         manifests: "{{ hostvars[__scope.control_plane].__kube_verify_profile.manifests | default({}) }}"
         forward_zones: "{{ kube_control_plane_coredns_forward_zones | quorum.kubeadm.as_dict }}"
-        control_plane: "{{ __scope.control_plane or __cluster.control_planes[0] }}"
+        control_plane: "{{ __scope.control_plane }}"
         nodes: "{{ __scope.nodes }}"
         namespaces: "{{ __scope.namespaces }}"
       register: __kube_verify_objects

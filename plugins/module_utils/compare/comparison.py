@@ -13,7 +13,7 @@ from typing import Any
 from ..common.report_rows import names
 from ..drift.difference import Difference
 from ..host import config_catalog as catalog
-from .deviation import Change, Deviation, read_deviation
+from .deviation import Deviation, RecentChange, read_deviation
 from .file_deviations import compare_files
 from .filter_deviations import compare_filters
 from .peers import ComparedHost
@@ -24,23 +24,23 @@ from .symptoms import Symptom
 UPDATE_SECONDS = 600
 
 
-def host_changes(host: ComparedHost) -> Iterator[Change]:
+def host_changes(host: ComparedHost) -> Iterator[RecentChange]:
     profile = host.profile
     if profile["boot"] is not None:
-        yield Change(host.name, catalog.MACHINE, f"{host.name} booted", profile["boot"])
+        yield RecentChange(host.name, catalog.MACHINE, f"{host.name} booted", profile["boot"])
     for _period, group in groupby(profile["packages"], key=lambda package: package[0] // UPDATE_SECONDS):
         ages, packages = zip(*group)
-        yield Change(host.name, catalog.MACHINE, f"packages on {host.name}: {names(packages)}", ages[0])
+        yield RecentChange(host.name, catalog.MACHINE, f"packages on {host.name}: {names(packages)}", ages[0])
     for path, file in profile["files"].items():
         if entry := catalog.entry_of(path):
-            yield Change(host.name, entry.component, f"{path} on {host.name}", file["age"])
+            yield RecentChange(host.name, entry.component, f"{path} on {host.name}", file["age"])
 
 
 @dataclass
 class Comparison:
     hosts: Sequence[ComparedHost]
     deviations: list[Deviation] = field(default_factory=list)
-    changes: list[Change] = field(default_factory=list)
+    changes: list[RecentChange] = field(default_factory=list)
     # See ObjectReader.
     errors: dict[str, list[str]] = field(default_factory=dict)
     onsets: dict[str, float] = field(default_factory=dict)
@@ -54,7 +54,7 @@ class Comparison:
 
     def add_objects(self, result: Mapping[str, Any]) -> None:
         self.deviations += map(read_deviation, result["deviations"])
-        self.changes += (Change(**change) for change in result["changes"])
+        self.changes += (RecentChange(**change) for change in result["changes"])
         self.errors |= result["errors"]
         self.onsets |= result["onsets"]
 

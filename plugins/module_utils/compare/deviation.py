@@ -56,7 +56,7 @@ def read_deviation(entries: Mapping[str, Any]) -> Deviation:
 
 
 @dataclass(frozen=True)
-class Change:
+class RecentChange:
     host: str
     component: str
     text: str

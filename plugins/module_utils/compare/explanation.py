@@ -19,7 +19,7 @@ from . import ranking
 from .comparison import Comparison
 from .deviation import Deviation
 from .peers import peers_of
-from .symptoms import Dependencies, Symptom, dependencies_of, hosts_at_fault, is_comparable
+from .symptoms import Dependencies, Symptom, dependencies_of, hosts_at_fault, is_comparable, probed_hosts
 
 DIFFERENCES_SHOWN = 3
 UNKNOWN = "The cause is unknown"
@@ -85,11 +85,8 @@ class Explainer:
         }
         own = [host for host in self.comparison.hosts if host.name in hosts]
         peers = peers_of(own[0], self.comparison.hosts, dependencies.direct[0]) if own and dependencies.direct else []
-        # Only a sample of the nodes has probe pods, and its row says that some have passed.
-        has_no_success = row["check"] in TRAFFIC and not any(
-            other["check"] == row["check"] and other["status"] == "ok" for other in self.rows
-        )
-        is_everywhere = len(failing) > 1 and (has_no_success or all(peer.name in failing for peer in peers))
+        tested = (probed_hosts(self.rows) if row["check"] in TRAFFIC else set()) or {peer.name for peer in peers}
+        is_everywhere = len(failing) > 1 and tested <= failing
         return Symptom(dependencies, tuple(hosts), is_everywhere)
 
     def _errors(self, row: Result, symptom: Symptom) -> str:
@@ -125,7 +122,9 @@ class Explainer:
             return Explanation(dict(row))
         shared = (row["check"], symptom.dependencies, () if symptom.is_everywhere else symptom.hosts)
         unexplained = _with_step(row, _unknown_step(row, symptom, others, repeats=repeats))
-        return Explanation(unexplained, shared if symptom.hosts else None, symptom.is_everywhere)
+        return Explanation(
+            unexplained, shared if symptom.hosts or row["check"] in TRAFFIC else None, symptom.is_everywhere
+        )
 
     def _follows_another(self, row: Result) -> bool:
         """A lost quorum keeps its own next step, although an earlier row has its cause."""
@@ -138,7 +137,7 @@ def _is_conclusive(row: Result) -> bool:
     return is_known or row["check"] in _CONCLUSIVE_CHECKS or bool(_CONCLUSIVE.search(row["found"]))
 
 
-def _overrules(candidate: ranking.Candidate, row: Result, symptom: Symptom) -> bool:
+def _overrules(candidate: ranking.WeighedDeviation, row: Result, symptom: Symptom) -> bool:
     """A row that has its own repair keeps it, unless the difference is plainly about the same thing."""
     deviation = candidate.deviation
     is_own = deviation.component in symptom.dependencies.direct[:1] and deviation.is_harmful

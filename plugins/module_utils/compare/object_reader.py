@@ -19,7 +19,7 @@ from ..kube.node import condition, is_finished, is_ready
 from ..verify.cluster_health import read_pod_log
 from ..verify.system_pods import pod_state
 from . import policy_deviations as policies
-from .deviation import Change, Deviation
+from .deviation import Deviation, RecentChange
 from .managed_fields import Object, age_of, writes
 from .object_deviations import KINDS, WORKLOADS, ObjectComparison, is_other_release, title
 
@@ -50,7 +50,7 @@ def _component(name: str) -> str:
 class ObjectReader:
     api: KubeApi
     deviations: list[Deviation] = field(default_factory=list)
-    changes: list[Change] = field(default_factory=list)
+    changes: list[RecentChange] = field(default_factory=list)
     # Errors by component, or by the namespace of an add-on.
     errors: dict[str, list[str]] = field(default_factory=dict)
     # How many seconds ago each node, or one of its system pods, stopped being ready.
@@ -74,7 +74,7 @@ class ObjectReader:
     def _note_change(self, component: str, obj: Object) -> None:
         for write in writes(obj, self.api.now())[:1]:
             if write.age is not None:
-                self.changes.append(Change("", component, f"{title(obj)}, by {write.manager}", write.age))
+                self.changes.append(RecentChange("", component, f"{title(obj)}, by {write.manager}", write.age))
 
     def compare_manifest(self, component: str, manifest: Sequence[dict[str, Any]]) -> None:
         """Another check reports a missing workload, which another tool may have replaced."""

@@ -14,7 +14,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from ..host.config_catalog import MACHINE, POLICY
-from .deviation import Change, Deviation
+from .deviation import Deviation, RecentChange
 from .symptoms import Symptom
 
 DIRECT, INDIRECT, QUOTED, HARMFUL, RECENT, DRIFT = 2, 1, 3, 3, 2, 1
@@ -25,7 +25,7 @@ CHANGES_SHOWN = 3
 
 
 @dataclass(frozen=True)
-class Candidate:
+class WeighedDeviation:
     deviation: Deviation
     weight: int
     is_quoted: bool
@@ -48,22 +48,22 @@ def _is_quoted(deviation: Deviation, errors: str) -> bool:
     return any(re.search(rf"(?<!\w){re.escape(term)}(?!\w)", text, re.IGNORECASE) for term in deviation.terms)
 
 
-def _weigh(deviation: Deviation, symptom: Symptom, errors: str, onset: float | None) -> Candidate:
+def _weigh(deviation: Deviation, symptom: Symptom, errors: str, onset: float | None) -> WeighedDeviation:
     closeness, is_quoted = _closeness(deviation.host, deviation.component, symptom), _is_quoted(deviation, errors)
     signs = QUOTED * is_quoted + HARMFUL * deviation.is_harmful + RECENT * is_recent(deviation.age, onset)
     # Most clusters have policies, so one that is old and not quoted is not worth a line.
     is_relevant = closeness and (signs or deviation.component != POLICY)
-    return Candidate(deviation, closeness + signs + DRIFT * deviation.is_drift if is_relevant else 0, is_quoted)
+    return WeighedDeviation(deviation, closeness + signs + DRIFT * deviation.is_drift if is_relevant else 0, is_quoted)
 
 
-def rank(deviations: Iterable[Deviation], symptom: Symptom, errors: str, onset: float | None) -> list[Candidate]:
+def rank(deviations: Iterable[Deviation], symptom: Symptom, errors: str, onset: float | None) -> list[WeighedDeviation]:
     """The relevant ones, the most likely first. Of two with the same weight, the newer one wins."""
     candidates = [_weigh(deviation, symptom, errors, onset) for deviation in deviations]
     relevant = [candidate for candidate in candidates if candidate.weight]
     return sorted(relevant, key=lambda candidate: (-candidate.weight, candidate.deviation.age or 0))
 
 
-def likely_causes(candidates: Sequence[Candidate]) -> list[Deviation]:
+def likely_causes(candidates: Sequence[WeighedDeviation]) -> list[Deviation]:
     """One edit can change several lines of a file or object, and on several hosts."""
     if not candidates or candidates[0].weight < LIKELY:
         return []
@@ -75,10 +75,10 @@ def likely_causes(candidates: Sequence[Candidate]) -> list[Deviation]:
     ]
 
 
-def recent_changes(changes: Iterable[Change], symptom: Symptom, onset: float | None) -> list[Change]:
+def recent_changes(changes: Iterable[RecentChange], symptom: Symptom, onset: float | None) -> list[RecentChange]:
     """Those that are closest to the start of the failure. A reboot or a package can affect any component."""
 
-    def is_relevant(change: Change) -> bool:
+    def is_relevant(change: RecentChange) -> bool:
         is_local = not change.host or not symptom.hosts or change.host in symptom.hosts
         return is_local and (change.component == MACHINE or bool(_closeness(change.host, change.component, symptom)))
 

@@ -44,7 +44,7 @@ def overlaps(address: str, networks: Iterable[str]) -> bool:
 
 
 @dataclass(frozen=True)
-class Setting:
+class DifferingSetting:
     """One that differs. None means that it does not exist."""
 
     host: ComparedHost
@@ -61,34 +61,34 @@ class Setting:
         return NextStep(f"Have {agent} set it up again: ", restart_agent(agent, self.host.name)) if agent else None
 
 
-def _undo_route(setting: Setting) -> NextStep:
+def _undo_route(setting: DifferingSetting) -> NextStep:
     if setting.expected is None:
         return setting.run("ip", "route", "delete", *(setting.own or "").split())
     by_agent = setting.by_agent(setting.expected.partition(" dev ")[2])
     return by_agent or setting.run("ip", "route", "replace", *setting.expected.split())
 
 
-def _undo_link(setting: Setting) -> NextStep:
+def _undo_link(setting: DifferingSetting) -> NextStep:
     return setting.by_agent(setting.name) or setting.run("ip", "link", "set", setting.name, "up")
 
 
-def _undo_port(setting: Setting) -> NextStep:
+def _undo_port(setting: DifferingSetting) -> NextStep:
     show = Shell(f"ss -ltnp 'sport = {setting.name}'", setting.host.name)
     return NextStep(f"On {setting.host.name}, find the process with ", show, ", and ", Manual("stop it"))
 
 
-def _undo_mount(setting: Setting) -> NextStep:
+def _undo_mount(setting: DifferingSetting) -> NextStep:
     point = f'"$(findmnt --noheadings --first-only --output TARGET --target {setting.name})"'
     remount = Shell(f"mount -o remount,bind,{setting.expected} {point}", setting.host.name)
     return NextStep(f"On {setting.host.name}: ", remount, ". Check /etc/fstab too")
 
 
-def _undo_mask(setting: Setting) -> NextStep:
+def _undo_mask(setting: DifferingSetting) -> NextStep:
     command = " && ".join(f"systemctl {verb} {setting.name}" for verb in ("unmask", "unmask --runtime", "start"))
     return NextStep(f"Unless it was stopped on purpose, on {setting.host.name}: ", Shell(command, setting.host.name))
 
 
-_UNDO: dict[str, Callable[[Setting], str]] = {
+_UNDO: dict[str, Callable[[DifferingSetting], str]] = {
     kinds.LINK: _undo_link,
     kinds.ADDRESS: _undo_link,
     kinds.ROUTE: _undo_route,
@@ -139,7 +139,7 @@ def _route_peers(host: ComparedHost, peers: list[ComparedHost], name: str, netwo
     return [] if is_own else [peer for peer in peers if not _owns_route(peer, name)]
 
 
-def _is_harmful(kind: str, setting: Setting, networks: Networks) -> bool:
+def _is_harmful(kind: str, setting: DifferingSetting, networks: Networks) -> bool:
     """Whether the host's value can break traffic or a component, as opposed to only being different."""
     addresses = (*networks.internal, *networks.machines)
     rules = {
@@ -154,14 +154,14 @@ def _is_harmful(kind: str, setting: Setting, networks: Networks) -> bool:
     return rules.get(kind, True)
 
 
-def _is_reported(kind: str, setting: Setting) -> bool:
+def _is_reported(kind: str, setting: DifferingSetting) -> bool:
     """A host that lacks its peers' problem has no problem."""
     if setting.own is None:
         return kind in (kinds.ROUTE, kinds.ROUTING_RULE) or (kind == kinds.LINK and setting.name != "cni0")
     return setting.own not in ("up", "set", "not masked")
 
 
-def _describe(setting: Setting, others: str) -> str:
+def _describe(setting: DifferingSetting, others: str) -> str:
     if setting.own is None:
         return f"is missing, unlike on {others}"
     if setting.expected is None:
@@ -183,7 +183,7 @@ def _compare(
     values = {value(peer) for peer in peers}
     if len(values) != 1 or value(host) in values:
         return None
-    setting = Setting(host, name.replace(kinds.UPLINK, host.profile["uplink"]), value(host), values.pop())
+    setting = DifferingSetting(host, name.replace(kinds.UPLINK, host.profile["uplink"]), value(host), values.pop())
     if not _is_reported(kind, setting):
         return None
     found, terms = _describe(setting, names(peer.name for peer in peers)), distinct_terms([setting.name], ())

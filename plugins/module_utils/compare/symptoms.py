@@ -112,11 +112,14 @@ def is_comparable(row: Result, *, with_warnings: bool) -> bool:
 
 
 def _common_ends(row: Result, rows: Sequence[Result], known: Collection[str]) -> list[str]:
-    """Of the two ends of a failed connection, the one that has more failed connections is at fault."""
+    """Of the two ends of a failed connection, the one that has more failed connections is at fault.
+
+    That can be the API server, whose host is not known.
+    """
     failed = [other for other in rows if other["check"] == row["check"] and other["status"] == "fail"]
     counts = Counter(host for other in failed for host in hosts_of(other))
-    ends = [host for host in hosts_of(row) if host in known]
-    return [host for host in ends if counts[host] == max(counts[end] for end in ends)]
+    ends = hosts_of(row)
+    return [host for host in ends if host in known and counts[host] == max(counts[end] for end in ends)]
 
 
 def hosts_at_fault(row: Result, rows: Sequence[Result], known: Collection[str]) -> list[str]:
@@ -130,3 +133,9 @@ def failing_hosts(rows: Sequence[Result], known: Collection[str]) -> list[str]:
     causes = [row for row in rows if row["status"] == "fail" and "blocked_by" not in row]
     causes += [row for row in rows if row["status"] == "warn" and is_comparable(row, with_warnings=True)]
     return list(dict.fromkeys(host for row in causes for host in hosts_at_fault(row, rows, known)))
+
+
+def probed_hosts(rows: Sequence[Result]) -> set[str]:
+    """The sample of the nodes, if all of their probe pods run."""
+    subjects = (row["subject"] for row in rows if row["status"] == "ok" and row["check"] == "probe pods")
+    return {host for subject in subjects for host in subject.partition(" and ")[0].split(", ")}

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Any, Protocol
 
 from ..common.next_steps import NextStep, Rerun
@@ -14,19 +14,23 @@ from ..kube.client import node_path
 from ..kube.discovery import Resource
 from ..kube.manifest import title
 from .migration import NODE_CONFIG
-from .running import AGENT_TAINT, SERVED_LABEL, RunningNetworks, has_agent_taint, parse_networks, read_networks
+from .running import (
+    AGENT_TAINT,
+    SERVED_LABEL,
+    NetworkApi,
+    RunningNetworks,
+    has_agent_taint,
+    parse_networks,
+    read_networks,
+)
 from .settings import CILIUM, FLANNEL
 
 Object = dict[str, Any]
 CONFLICT, TRIES = 409, 5
 
 
-class RemovalApi(Protocol):
+class RemovalApi(NetworkApi, Protocol):
     """The part of the Kubernetes client that is needed here."""
-
-    def find(self, path: str) -> Object | None: ...
-
-    def list(self, path: str, query: Mapping[str, str] | None = None) -> list[Object]: ...
 
     def patch(self, path: str, body: Object) -> Object: ...
 

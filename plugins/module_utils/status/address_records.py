@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 
 from ..common import paths
 from ..common.addresses import is_address, parse_address, split
+from ..common.paths import ADMIN_CONF
 from ..common.timeouts import scaled
 from ..common.urls import https_url, split_endpoint
 from ..errors import KubeadmError
@@ -25,7 +26,6 @@ from ..host.network_probes import ETCD_FILES, BackgroundProbes
 from ..kube.client import KubeApi, node_path, open_api
 from ..reset import owned
 from ..reset.origin import BACKEND
-from ..site.host_queries import ADMIN_CONF
 
 API_SERVER = f"{paths.STATIC_PODS}/kube-apiserver.yaml"
 KEEPALIVED = owned.UNIT_FILES[owned.KEEPALIVED]

@@ -1,7 +1,11 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Plan the light repairs from the snapshot and from each host's `health` facts."""
+"""Plan the light repairs from the snapshot and from each host's `health` facts.
+
+Options:
+    files, source: The playbook's options `repair_files` and `repair_source`.
+"""
 
 from __future__ import annotations
 
@@ -16,16 +20,19 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import host_results, read_snapshot
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 
+SPEC: dict[str, Any] = {"files": {"type": "str"}, "source": {"type": "str"}}
+
 
 class Step(OperationStep):
+    SPEC = SPEC
     REPORTS_NO_FINDINGS = False
 
-    def plan_operation(self, _options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
+    def plan_operation(self, arguments: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         snapshot = read_snapshot(task_vars)
         results = host_results(task_vars, [machine.name for machine in snapshot.responding], VERIFY_FACTS)
         reports = {name: result.get("node") for name, result in results.items()}
         options = self.roll_options(snapshot, task_vars)
-        paths, source = (self.option(name, task_vars) for name in ("repair_files", "repair_source"))
+        paths, source = arguments["files"], arguments["source"]
         if paths is None and source is None:
             return plan_repairs(snapshot, options, reports)
         return plan_files(snapshot, options, FileRequest(as_names(paths or ""), str(source or "")), reports)

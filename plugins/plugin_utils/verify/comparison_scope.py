@@ -10,8 +10,12 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.explanation import addon_namespace
 from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.peers import CONTROL_PLANE, WORKER, choose_hosts
-from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.symptoms import failing_hosts, is_comparable
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.causes import Result, hosts_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.symptoms import (
+    failing_hosts,
+    is_comparable,
+    probed_hosts,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.causes import Result
 
 
 def comparison_scope(
@@ -22,8 +26,7 @@ def comparison_scope(
     if not symptoms or not roles:
         return {}
     failing = failing_hosts(rows, roles)
-    probed = {host for row in rows if row["status"] == "ok" and row["check"] == "probe pods" for host in hosts_of(row)}
-    hosts = choose_hosts(roles, failing, probed)
+    hosts = choose_hosts(roles, failing, probed_hosts(rows))
     planes = sorted((name for name in hosts if CONTROL_PLANE in roles[name]), key=lambda name: name in failing)
     return {
         "hosts": hosts,

@@ -22,3 +22,11 @@ def test_a_hung_runtime_is_restarted_without_a_drain_and_its_node_is_awaited(tmp
     assert [(call.module, call.host) for call in calls] == [("machine_step", "w1"), ("node_settled", "w1")]
     assert {"action": "restart", "target": "containerd"} in calls[0].arguments["repairs"]
     assert not plays.of("cluster_verify")[0].arguments["probe_pods"]
+
+
+def test_a_named_file_is_restored_instead(tmp_path: Path) -> None:
+    plays, path = powered(tmp_path), "/etc/containerd/config.toml"
+    assert plays.play("repair_node", "-e", "nodes=w1", "-e", f"repair_files={path}") == 0, plays.output
+    (call,) = plays.of("machine_step")
+    assert (call.host, call.arguments["step"], call.arguments["files"]) == ("w1", "restore_files", [path])
+    assert plays.of("node_settled", "w1")
