@@ -119,6 +119,7 @@ GUIDES = {
     "kubelet.md#defaults-for-new-clusters": "kubelet_reserve_resources kubelet_graceful_shutdown",
     "kubelet.md#external-cloud-providers": "kubelet_cloud_provider",
     "monitoring.md#configure-receivers": "kube_monitor_receivers",
+    "monitoring.md#custom-rules-and-metrics": "kube_monitor_rule_files kube_monitor_extra_metrics",
     "monitoring.md#host-metrics": "kube_certificates_metrics_dir etcd_backup_metrics_dir",
     "monitoring.md#long-term-storage-with-thanos": "kube_monitor_thanos kube_monitor_thanos_s3",
     "monitoring.md#use-an-existing-prometheus": "kube_monitor_server",

@@ -101,6 +101,7 @@
       ansible.builtin.import_tasks: ../tasks/cluster/check_stages.yml
       vars:
         later_stages: "{{ __schedule.stages }}"
+        later_stages_planned: true
         later_stages_replaced: "{{ site_removed_first | default('') }}"
 
     - name: Plan | Give each host its groups and inputs

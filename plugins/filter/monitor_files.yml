@@ -27,7 +27,7 @@ DOCUMENTATION:
     settings:
       description:
         - C(name) of the cluster, C(vip), C(local_proxies), C(api_port), C(bind_port),
-          C(kubelets_verified), C(http2_option), and in C(thanos)
+          C(kubelets_verified), C(http2_option), C(extra_metrics), C(rule_files), and in C(thanos)
           the Thanos components to scrape.
       type: dict
       required: true

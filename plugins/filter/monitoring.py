@@ -12,8 +12,9 @@ from typing import Any
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring import config, jobs, relays, thanos_settings
+from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.extra_metrics import parse_extra_metrics
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring import files
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring import files, rule_files
 
 MARK = "# Kept by quorum.kubeadm.\n"
 
@@ -30,9 +31,15 @@ def monitor_files(
     hosts: Mapping[str, Any], monitor: str, directory: str, settings: Mapping[str, Any]
 ) -> list[dict[str, Any]]:
     """The files of a monitor, as the option `files` of host_config."""
-    cluster = jobs.MonitoredCluster(hosts=plain(hosts), **plain(settings))
+    values = plain(settings)
+    values["extra_metrics"] = parse_extra_metrics(values.get("extra_metrics", {}))
+    cluster = jobs.MonitoredCluster(hosts=plain(hosts), **values)
     found = files.monitor_files(cluster, str(monitor))
     return [{"path": f"{directory}/{name}", "content": _text(name, content)} for name, content in found]
+
+
+def monitor_rule_files(paths: Sequence[str], *, validate: bool = True) -> list[dict[str, Any]]:
+    return rule_files.host_files(plain(paths), validate=validate)
 
 
 def monitor_relays(
@@ -56,5 +63,6 @@ class FilterModule:
             "alertmanager_config": alertmanager_config,
             "monitor_files": monitor_files,
             "monitor_relays": monitor_relays,
+            "monitor_rule_files": monitor_rule_files,
             "thanos_bucket_config": thanos_bucket_config,
         }

@@ -90,9 +90,10 @@ options:
     description: >-
       Files to remove if this collection wrote them. V(registry_mirrors) removes each containerd C(hosts.toml) that is
       not in O(files). V(package_repository) removes the Kubernetes package repository with its key and credentials.
+      V(monitor_rules) removes each of a monitor's custom rule files that is not in O(files).
     type: list
     elements: str
-    choices: [registry_mirrors, package_repository]
+    choices: [registry_mirrors, package_repository, monitor_rules]
     default: []
   kernel_modules:
     description: Kernel modules to load if they are neither built in nor loaded. Fails if the kernel lacks one.

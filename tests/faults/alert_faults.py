@@ -110,6 +110,46 @@ rm -f /run/alerts.sock
 export KUBECONFIG=/etc/kubernetes/admin.conf
 kubectl delete --wait=false validatingwebhookconfiguration/alerts namespace/alerts
 """
+# The webhook accepts connections and never responds, so each request waits for its timeout and then succeeds.
+SLOW_WEBHOOK = WEBHOOK.replace("failurePolicy: Fail", "failurePolicy: Ignore\n    timeoutSeconds: 2")
+SLOW_REQUESTS = """
+systemd-run --quiet --unit=alerts-webhook \\
+    python3 -c 'import signal, socket; server = socket.create_server(("127.0.0.1", 1)); signal.pause()'
+systemd-run --quiet --unit=alerts-requests sh -c 'while sleep 1; do kubectl --kubeconfig /etc/kubernetes/admin.conf \\
+    -s https://127.0.0.1:6443 --tls-server-name kubernetes -n alerts create configmap alerts; done'
+"""
+# Only the leader can hand over, so the command fails on the other members.
+ELECTIONS = f"""
+peer=$({ETCDCTL} member list | grep -v ", $(hostname -s)," | grep -m 1 ', cp[12],' | cut -d, -f1)
+systemd-run --quiet --unit=alerts-elections sh -c "while sleep 10; do {ETCDCTL} move-leader $peer; done"
+"""
+# This delays the member's responses to its peers, and needs no netem in the kernel.
+STUTTER = """
+pid=$(pidof etcd)
+systemd-run --quiet --unit=alerts-stutter sh -c "while kill -STOP $pid; do sleep 0.7; kill -CONT $pid; sleep 0.2; done"
+"""
+DROP_PEERS = "iptables -w -{verb} INPUT -p tcp -m multiport --ports 2380 -j DROP"
+WRITES = f"systemd-run --quiet --unit=alerts-writes sh -c 'while sleep 1; do {ETCDCTL} del alerts/none; done'"
+SLOW_PODS = """
+cat >/run/alerts-pod.yml <<END
+apiVersion: v1
+kind: Pod
+metadata: {generateName: alerts-, namespace: default, labels: {app: alerts}}
+spec:
+  terminationGracePeriodSeconds: 40
+  containers:
+    - name: pause
+      image: $(ctr -n k8s.io images list -q | grep -m 1 '/pause:')
+      lifecycle: {postStart: {sleep: {seconds: 32}}}
+END
+systemd-run --quiet --unit=alerts-pods \\
+    sh -c 'while kubectl --kubeconfig /etc/kubernetes/admin.conf create -f /run/alerts-pod.yml; do sleep 6; done'
+"""
+NO_PODS = """
+systemctl stop alerts-pods || true
+rm /run/alerts-pod.yml
+kubectl --kubeconfig /etc/kubernetes/admin.conf -n default delete pods -l app=alerts --wait=false
+"""
 OLDER_BACKUPS = f"""
 python3 - <<'END'
 import json
@@ -199,9 +239,21 @@ FAULTS = (
                {"lb2": "systemctl start quorum-kubeadm-alertmanager"}),
     AlertFault("a CA rotation is left unfinished", ("CaRotationUnfinished",),
                {"cp3": OLD_ROTATION}, {"cp3": f"rm {ROTATION}"}, told_by="cp3"),
+    AlertFault("a webhook delays requests", ("ApiSlow",), {"cp1": SLOW_REQUESTS},
+               {"cp1": f"systemctl stop alerts-webhook || true{NO_WEBHOOK}"}, {"cp1": SLOW_WEBHOOK}),
+    AlertFault("etcd's leadership keeps moving", ("EtcdLeaderChanges",), {"cp1 cp2 cp3": ELECTIONS},
+               {"cp1 cp2 cp3": "systemctl stop alerts-elections || true"}),
+    AlertFault("an etcd member responds late", ("EtcdSlowNetwork",), {"cp3": STUTTER},
+               {"cp3": 'systemctl stop alerts-stutter || true; kill -CONT "$(pidof etcd)"'}),
+    AlertFault("an isolated etcd member receives writes", ("EtcdProposalsFailing",),
+               {"cp3": f"{DROP_PEERS.format(verb='I')}; {WRITES}"},
+               {"cp3": f"systemctl stop alerts-writes || true; {DROP_PEERS.format(verb='D')}"}),
+    AlertFault("a hook delays every new pod", ("PodStartupSlow",), {"cp1": SLOW_PODS}, {"cp1": NO_PODS}),
 )  # fmt: skip
 # No fault triggers these: Watchdog always fires, and ClockWrong fires if this machine's clock is not synchronized.
 WATCHDOG, CLOCK = "Watchdog", "ClockWrong"
+# The machines share their host's CPU and memory, so the campaign neither triggers nor counts these.
+HOST_LOAD = ("CpuSaturated", "MemoryLow")
 # The campaign's cluster has a VIP and no local proxies, so only promtool tests this one.
 WITH_PROXIES = ("LocalProxyBroken",)
 # These need add-ons or Thanos, so the add-ons campaign triggers them. See addons_thanos.py.

@@ -25,7 +25,7 @@ from lab.settings import CHECKOUT
 from lab.shell import parallel, say
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY
-from tests.faults.alert_faults import CLOCK, FAULTS, WATCHDOG, AlertFault
+from tests.faults.alert_faults import CLOCK, FAULTS, HOST_LOAD, WATCHDOG, AlertFault
 from tests.faults.cases import lose, save_output, slug
 from tests.faults.drills import ALLOWED, FEW_REQUESTS, look_at, play_drill
 from tests.faults.steps import problem_of
@@ -90,7 +90,7 @@ class AlertCampaign:
         self.only = only
         self.built = built
         self.monitor = Monitor(site, "lb1")
-        self.known = {WATCHDOG}
+        self.known = {WATCHDOG, *HOST_LOAD}
         # Set when the cluster fails to recover, after which no other fault can be measured.
         self.stuck = False
 

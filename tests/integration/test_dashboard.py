@@ -20,6 +20,9 @@ def test_a_healthy_cluster_has_no_alert_and_times_that_are_quickly_read() -> Non
     text = words(page)
     assert text.startswith("No alert")
     assert not re.search(r'class="(alert )?(warn|fail)"', page)
+    assert "API availability c 100.000 %" in text
+    assert "kube-api 600MiB" in text
+    assert "NaN" not in text
     assert re.search(r"Next certificate expiry \S+ 299d \d+h$", text)
 
 

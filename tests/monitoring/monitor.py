@@ -21,7 +21,7 @@ FIRING = "firing"
 UNFILLED = ("<no value>", "{{", "  ")
 DURATION = {"s": 1, "m": 60, "h": 3600}
 # The window of a rate, and what is before it.
-RATE = re.compile(r"\b((?:rate|increase)\([^()]*\[)(\w+)")
+RATE = re.compile(r"\b((?:rate|increase|changes)\([^()]*\[)(\w+)")
 # A rate needs a few readings, and there is one every 15 s.
 SHORTEST_RATE = 60
 
@@ -120,6 +120,8 @@ def shortened(document: Mapping[str, Any], longest: int, factor: int) -> dict[st
     """
 
     def rule(old: Mapping[str, Any]) -> dict[str, Any]:
+        if "record" in old:
+            return dict(old)
         waits, window = seconds(old.get("for", "")), looks_back(old["expr"])
         if window > SHORTEST_RATE:
             expression = RATE.sub(rf"\g<1>{SHORTEST_RATE}s", old["expr"])

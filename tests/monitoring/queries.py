@@ -27,6 +27,7 @@ REASONS = {
     "quorum_kubeadm_velero_": "the cluster has no Velero schedule",
     'up{job="kube-thanos"': "Thanos is off",
     'grpc_client_handled_total{job="kube-thanos"': "Thanos is off",
+    "etcd_network_peer_round_trip_": "etcd has a single member",
     "thanos_": "Thanos is off",
 }
 
@@ -63,4 +64,4 @@ def without_samples(count: Callable[[str], int]) -> dict[str, str]:
 
 def empty_panels(count: Callable[[str], int]) -> list[str]:
     """Panels that would say "no data"."""
-    return [panel.title for panel in PANELS if not panel.none and not count(panel.expression)]
+    return [panel.title for panel in PANELS if not (panel.none or panel.empty) and not count(panel.expression)]

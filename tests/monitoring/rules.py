@@ -7,3 +7,15 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.rules im
 
 ALERTS = alerts()
 RECORDED = {rule["record"]: rule["expr"] for group in rules()["groups"] for rule in group["rules"] if "record" in rule}
+
+# A user's rule file, with templates that Jinja would reject or expand.
+CUSTOM_RULES = """\
+groups:
+  - name: scheduling
+    rules:
+      - alert: SchedulerQueue
+        expr: scheduler_pending_pods{queue="unschedulable"} >= 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} pods wait on {{ $labels.instance }} {{ 1 }} {% raw %}"
+"""

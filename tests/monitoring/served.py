@@ -39,9 +39,10 @@ def worlds() -> dict[str, World]:
 
 
 def impatient_rules() -> dict[str, object]:
-    """Return the rules without their `for` durations."""
+    """Return the rules without their `for` durations and their own intervals."""
     found = rules()
     for group in found["groups"]:
+        group.pop("interval", None)
         for rule in group["rules"]:
             rule.pop("for", None)
     return found

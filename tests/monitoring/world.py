@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 PLANES, BALANCERS, WORKERS = ("cp1", "cp2", "cp3"), ("lb1", "lb2"), ("w1",)
 LEADER = "leader_election_master_status"
@@ -81,9 +81,63 @@ UPLOADS_FAILED = thanos("thanos_shipper_dir_sync_failures_total", "sidecar")
 UNREADY = of("node_collector_unhealthy_nodes_in_zone", "kube-controller-manager", "cp1", zone="a")
 
 
+def histogram(metric: str, job: str, host: str, buckets: dict[str, str], **labels: str) -> World:
+    return {of(f"{metric}_seconds_bucket", job, host, le=bound, **labels): values for bound, values in buckets.items()}
+
+
+def latency(host: str, fast: str = "0+100x90", verb: str = "PUT", **labels: str) -> World:
+    """Of 100 requests a minute, those that are not fast take over a second."""
+    buckets = {"0.025": fast, "1": fast, "5": "0+100x90", "+Inf": "0+100x90"}
+    return histogram("apiserver_request_duration", "kube-api", host, buckets, verb=verb, **labels)
+
+
+def round_trips(host: str, fast: str = "0+4x90") -> World:
+    buckets = {"0.0016": fast, "0.1024": fast, "0.2048": "0+4x90", "+Inf": "0+4x90"}
+    return histogram("etcd_network_peer_round_trip_time", "kube-etcd", host, buckets, To="a1")
+
+
+def pod_starts(fast: str = "0+10x90", total: str = "0+10x90") -> World:
+    buckets = {"2": fast, "30": fast, "60": total, "+Inf": total}
+    return histogram("kubelet_pod_start_sli_duration", "kube-kubelet", "w1", buckets)
+
+
+def elections(host: str) -> str:
+    return of("etcd_server_leader_changes_seen_total", "kube-etcd", host)
+
+
+def failed_proposals(host: str) -> str:
+    return of("etcd_server_proposals_failed_total", "kube-etcd", host)
+
+
+def etcd_start(host: str) -> str:
+    return of("process_start_time_seconds", "kube-etcd", host)
+
+
+def cpu(host: str, mode: str = "idle") -> str:
+    return of("node_cpu_seconds_total", "kube-machines", host, cpu="0", mode=mode)
+
+
+def memory(metric: str, host: str) -> str:
+    return of(f"node_memory_Mem{metric}_bytes", "kube-machines", host)
+
+
+def normal_load() -> World:
+    world = pod_starts() | latency("cp1", verb="LIST")
+    for number, name in enumerate((*BALANCERS, *PLANES, *WORKERS)):
+        world[cpu(name)] = f"0+{58 - 5 * number}x90"
+        world |= {memory("Available", name): f"{85 - 9 * number}x90", memory("Total", name): "100x90"}
+    for name in PLANES:
+        world |= latency(name) | round_trips(name)
+        world |= {elections(name): "1x90", failed_proposals(name): "0x90", etcd_start(name): "0x90"}
+    for job, size in {"kube-api": 12, "kube-etcd": 4, "kube-controller-manager": 2, "kube-scheduler": 1}.items():
+        world[of("process_cpu_seconds_total", job, "cp1")] = f"0+{size}x90"
+        world[of("process_resident_memory_bytes", job, "cp1")] = f"{size * 50 * 2**20}x90"
+    return world
+
+
 def healthy() -> World:
     """Return 90 minutes of samples from a healthy cluster, one per minute, starting at time 0."""
-    world = dict.fromkeys([VIP, vip("lb1")], "1x90")
+    world = dict.fromkeys([VIP, vip("lb1")], "1x90") | normal_load()
     for name in (*PLANES, *BALANCERS, *WORKERS):
         world |= {up("kube-machines", name): "1x90", disk("avail", name): "50x90", disk("size", name): "100x90"}
         world[of("node_timex_offset_seconds", "kube-machines", name)] = "0.001x90"
@@ -133,6 +187,35 @@ def rolling_upgrade() -> World:
     return world
 
 
+def counter(increments: Iterable[int], resets: Collection[int] = ()) -> str:
+    """The values of a counter with these increments per minute, whose process restarts in the minutes `resets`."""
+    total, values = 0, []
+    for minute, increment in enumerate(increments):
+        total = increment + (0 if minute in resets else total)
+        values.append(str(total))
+    return " ".join(values)
+
+
+def rolling_restarts() -> World:
+    """Three rounds over the control planes, as in a CA rotation, with a restart every four minutes.
+
+    This is the worst case: each member leads when its turn comes, and each handover disturbs all of them.
+    """
+    handovers, timeline = range(10, 46, 4), range(91)
+
+    def disturbed(normal: int, during: int) -> str:
+        return counter(during if minute in handovers else normal for minute in timeline)
+
+    world = healthy() | pod_starts(fast=disturbed(10, 0))
+    for number, name in enumerate(PLANES):
+        restarts = [minute + 1 for minute in handovers[number :: len(PLANES)]]
+        world[etcd_start(name)] = counter(minute in restarts for minute in timeline)
+        world[elections(name)] = counter((minute in (*handovers, *restarts) for minute in timeline), restarts)
+        world |= {failed_proposals(name): disturbed(0, 20), cpu(name): disturbed(30, 0)}
+        world |= latency(name, fast=disturbed(100, 50)) | round_trips(name, fast=disturbed(4, 0))
+    return world
+
+
 def off(*series: str) -> World:
     return dict.fromkeys(series, "0x90")
 
@@ -160,6 +243,7 @@ CASES: dict[str, World] = {
     "ApiServerDown": off(up("kube-api", "cp1")),
     "ApiServerOutOfService": off(server("lb1", "cp1"), server("lb2", "cp1")),
     "ApiErrors": {ERRORS: "0+100x90"},
+    "ApiSlow": latency("cp1", fast="0+95x90"),
     "VipMissing": {VIP: "0x90", vip("lb1"): LOST},
     "VipTwice": {vip("lb2"): "1x90"},
     "EvictionGuardActive": {guard("extended_leases", name): "2x90" for name in PLANES},
@@ -172,12 +256,18 @@ CASES: dict[str, World] = {
     "EtcdSpace": {SPACE: "85x90"},
     "EtcdAlmostFull": {SPACE: "96x90"},
     "EtcdSlowDisk": {WRITES[0]: "0x90"},
+    "EtcdLeaderChanges": dict.fromkeys(map(elections, PLANES), "1x15 2x3 3x3 4x3 5x62"),
+    "EtcdProposalsFailing": {failed_proposals("cp1"): "0+3x90"},
+    "EtcdSlowNetwork": round_trips("cp1", fast="0x90"),
     "NobodyLeads": off(*LEADERS),
     "ControllerDown": off(up("kube-scheduler", "cp2")),
     "MachineDown": off(up("kube-machines", "w1")),
     "KubeletDown": off(up("kube-kubelet", "w1")),
     "NodesNotReady": {UNREADY: "1x90"},
     "ManyNodesNotReady": {UNREADY: "2x90"},
+    "PodStartupSlow": pod_starts(fast="0+3x90"),
+    "CpuSaturated": {cpu("w1"): "0+3x90"},
+    "MemoryLow": {memory("Available", "w1"): "8x90"},
     # The kubelet evicts a pod whenever less than 10 % are left.
     "DiskFull": {disk("avail", "cp1"): " ".join(["12 11 9"] * 31)},
     "ClockWrong": {of("node_timex_offset_seconds", "kube-machines", "w1"): "-0.7x90"},

@@ -1,6 +1,7 @@
 ---
 # Stops if a later stage would refuse the run. Changes nothing.
 #   later_stages            the hosts to check, by stage
+#   later_stages_planned    true if the plan of site has checked the monitoring of the play's hosts
 #   later_stages_replaced   an etcd member that replace_node removes before the joins
 - name: cluster | check_stages | Read the facts of monitors outside the play
   quorum.kubeadm.node_info:
@@ -22,4 +23,20 @@
       stages: "{{ later_stages }}"
       monitors: "{{ __stage_monitors.results | default([]) }}"
       replaced: "{{ later_stages_replaced | default(omit) }}"
+      after_plan: "{{ later_stages_planned | default(false) }}"
+  register: __stage_check
   run_once: true
+
+- name: cluster | check_stages | Check the custom rules with each monitor's promtool
+  quorum.kubeadm.host_config:
+    files: "{{ __monitor.paths | quorum.kubeadm.monitor_rule_files }}"
+    create_parents: true
+  loop: "{{ __stage_check.rule_files | default([]) }}"
+  loop_control:
+    loop_var: __monitor
+    label: "{{ __monitor.name }}"
+  delegate_to: "{{ __monitor.name }}"
+  run_once: true
+  check_mode: true
+  diff: false
+  changed_when: false # only validates

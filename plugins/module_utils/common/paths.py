@@ -46,3 +46,6 @@ RESTORE_COPIES = "/var/lib/quorum-kubeadm/restore"
 # These are relative to etcd's data directory: the member's data, and the record of a restore.
 ETCD_MEMBER = "member"
 ETCD_RESTORED = "quorum-restore.json"
+
+# The copies of kube_monitor_rule_files on a monitor.
+MONITOR_RULES = "/etc/quorum-kubeadm/monitoring/rules.d"

@@ -15,6 +15,7 @@ from typing import Any
 from ..common.addresses import is_address
 from ..common.kubelet_labels import updated_flags
 from ..common.next_steps import OR, THEN_RERUN, NextStep
+from ..common.paths import MONITOR_RULES
 from ..errors import InputError, RefusedError
 from . import receipts
 from .boot_swap import without_swap_units
@@ -87,7 +88,12 @@ SPEC: dict[str, Any] = {
     },
     "create_parents": {"type": "bool", "default": False},
     "absent": {"type": "list", "elements": "str", "default": []},
-    "prune": {"type": "list", "elements": "str", "choices": ["registry_mirrors", "package_repository"], "default": []},
+    "prune": {
+        "type": "list",
+        "elements": "str",
+        "choices": ["registry_mirrors", "package_repository", "monitor_rules"],
+        "default": [],
+    },
     "kernel_modules": {"type": "list", "elements": "str", "default": []},
     "sysctls": {"type": "dict", "default": {}},
     "selinux_booleans": {"type": "list", "elements": "str", "default": []},
@@ -211,6 +217,8 @@ def _pruned(host: Host, kinds: list[str], desired: list[FileSpec], absent: list[
     paths = {spec.path for spec in desired}
     found = stale_mirrors(host, paths) if "registry_mirrors" in kinds else []
     found += stale_repository(host) if "package_repository" in kinds else []
+    if "monitor_rules" in kinds:
+        found += [f"{MONITOR_RULES}/{name}" for name in host.names(MONITOR_RULES) if name.endswith(".yml")]
     return [path for path in found if path not in paths and path not in absent]
 
 

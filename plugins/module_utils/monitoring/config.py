@@ -25,11 +25,13 @@ SAME_CLUSTER, SAME_HOST = ("cluster",), ("cluster", "instance")
 INHIBITIONS = (
     ("MachineDown", f'severity="{TICKET}"', SAME_HOST),
     ("EtcdQuorumLost", 'alertname=~"Api.*|EtcdNoToleranceLeft|NobodyLeads|.*NotReady"', SAME_CLUSTER),
+    ("EtcdQuorumLost", 'alertname="EtcdProposalsFailing"', SAME_CLUSTER),
     # Kubelets and controllers authorize scrapes through the API. On a control plane they use the local API server.
     ("EtcdQuorumLost|ApiUnavailable", 'alertname=~"KubeletDown|ControllerDown"', SAME_CLUSTER),
     ("ApiServerDown", 'alertname=~"KubeletDown|ControllerDown"', SAME_HOST),
     # With stacked etcd, an API server uses only the member on its own host.
     ("EtcdMemberDown", 'alertname=~"ApiServerOutOfService|KubeletDown|ControllerDown"', SAME_HOST),
+    ("EtcdMemberDown", 'alertname=~"ApiSlow|EtcdProposalsFailing"', SAME_HOST),
     ("ManyNodesNotReady", 'alertname="NodesNotReady"', SAME_CLUSTER),
     ("EtcdAlmostFull", 'alertname="EtcdSpace"', SAME_HOST),
     ("CertificateEndsSoon", 'alertname="CertificateEnds"', (*SAME_HOST, "name")),
@@ -41,7 +43,7 @@ def prometheus_config(cluster: MonitoredCluster, monitor: str) -> dict[str, Any]
     local = {"targets": [f"127.0.0.1:{ALERTMANAGER_PORT}"]}
     config: dict[str, Any] = {
         "global": {"scrape_interval": f"{SCRAPE_SECONDS}s", "evaluation_interval": f"{SCRAPE_SECONDS}s"},
-        "rule_files": ["rules.yml"],
+        "rule_files": ["rules.yml", *cluster.rule_files],
         "alerting": {"alertmanagers": [{"static_configs": [local]}]},
         "scrape_configs": list(scrape_configs(cluster, monitor)),
     }

@@ -9,7 +9,7 @@ Targets come from the inventory instead of service discovery, so a dead host is 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR, WORKER
@@ -21,6 +21,21 @@ ETCD_PORT, CONTROLLER_MANAGER_PORT, SCHEDULER_PORT, HAPROXY_PORT = 9356, 9357, 9
 EXPORTER_PORT, PROMETHEUS_PORT, ALERTMANAGER_PORT = 9100, 9090, 9093
 API, VIP, MONITORS = "kube-api", "kube-vip", "kube-monitor"
 THANOS = "kube-thanos"
+
+PROCESS = ("process_cpu_seconds_total", "process_resident_memory_bytes")
+API_LATENCY, POD_STARTUP = "apiserver_request_duration_seconds_bucket", "kubelet_pod_start_sli_duration_seconds_bucket"
+# Of these histograms, only the series whose labels match are kept. Prometheus 3 rewrites le="1" as le="1.0".
+KEPT_SERIES = {
+    # A fixed list of API groups, because each custom resource would add a histogram for every verb.
+    API_LATENCY: {
+        "group": "|apps|batch|coordination.k8s.io",
+        "resource": "[a-z]+",
+        "subresource": "|status",
+        "verb": "GET|LIST|POST|PUT|PATCH|APPLY|DELETE",
+        "le": r"0\.025|0\.1|0\.4|(1|5|30)(\.0)?|\+Inf",
+    },
+    POD_STARTUP: {"le": r"(1|2|5|10|30|60|300)(\.0)?|\+Inf"},
+}
 
 
 @dataclass(frozen=True)
@@ -39,7 +54,7 @@ class Job:
 
 
 JOBS = (
-    Job(API, (CONTROL_PLANE,), 6443, "https", metrics=("apiserver_request_total",)),
+    Job(API, (CONTROL_PLANE,), 6443, "https", metrics=("apiserver_request_total", API_LATENCY, *PROCESS)),
     # This small endpoint tests the whole path through keepalived and HAProxy to an API server.
     Job(VIP, (), 6443, "https", "/metrics/slis", metrics=("kubernetes_healthcheck",)),
     # These two generate a self-signed certificate at each start, so it cannot be verified.
@@ -54,6 +69,7 @@ JOBS = (
             "leader_election_master_status",
             "node_collector_unhealthy_nodes_in_zone",
             "node_collector_zone_size",
+            *PROCESS,
         ),
     ),
     Job(
@@ -62,7 +78,7 @@ JOBS = (
         SCHEDULER_PORT,
         "https",
         verified=False,
-        metrics=("leader_election_master_status",),
+        metrics=("leader_election_master_status", *PROCESS),
     ),
     Job(
         "kube-etcd",
@@ -71,12 +87,17 @@ JOBS = (
         metrics=(
             "etcd_disk_wal_fsync_duration_seconds_bucket",
             "etcd_mvcc_db_total_size_in_bytes",
+            "etcd_network_peer_round_trip_time_seconds_bucket",
             "etcd_server_has_leader",
             "etcd_server_is_learner",
+            "etcd_server_leader_changes_seen_total",
+            "etcd_server_proposals_failed_total",
             "etcd_server_quota_backend_bytes",
+            "process_start_time_seconds",
+            *PROCESS,
         ),
     ),
-    Job("kube-kubelet", (CONTROL_PLANE, WORKER), 10250, "https", metrics=("kubelet_running_pods",)),
+    Job("kube-kubelet", (CONTROL_PLANE, WORKER), 10250, "https", metrics=("kubelet_running_pods", POD_STARTUP)),
     Job("kube-haproxy", (LOAD_BALANCER,), HAPROXY_PORT, metrics=("haproxy_server_status",)),
     Job("kube-machines", (CONTROL_PLANE, WORKER, ETCD, LOAD_BALANCER, MONITOR), EXPORTER_PORT),
     # Prometheus and Alertmanager on the monitor itself.
@@ -101,6 +122,10 @@ class MonitoredCluster:
     # The Thanos components that this monitor should run.
     thanos: Sequence[str] = ()
     local_proxies: bool = False
+    # The user's metric names by job. `*` is a wildcard.
+    extra_metrics: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    # The paths of the user's rule files on the monitor.
+    rule_files: Sequence[str] = ()
 
     def port(self, job: Job) -> int:
         return {API: self.bind_port, VIP: self.api_port}.get(job.name, job.port)
@@ -138,6 +163,15 @@ def targets(job: Job, cluster: MonitoredCluster) -> list[dict[str, Any]]:
     ]
 
 
+def keep_rule(job: Job, extra_metrics: Sequence[str]) -> dict[str, Any]:
+    """Return the relabeling rule that drops all other series. An extra metric keeps all of its series."""
+    labels = [label for metric in job.metrics for label in KEPT_SERIES.get(metric, {})]
+    selections = [(metric, KEPT_SERIES.get(metric, {})) for metric in job.metrics]
+    selections += [(metric.replace("*", "[^;]*"), {}) for metric in extra_metrics]
+    patterns = [";".join([name, *(f"({kept.get(label, '.*')})" for label in labels)]) for name, kept in selections]
+    return {"source_labels": ["__name__", *labels], "regex": "|".join(patterns), "action": "keep"}
+
+
 def scrape_configs(cluster: MonitoredCluster, monitor: str) -> Iterator[dict[str, Any]]:
     """Yield the scrape configs for the host `monitor`. File paths are relative to prometheus.yml."""
     for job in JOBS:
@@ -160,8 +194,7 @@ def scrape_configs(cluster: MonitoredCluster, monitor: str) -> Iterator[dict[str
                 config["enable_http2"] = False
         config["file_sd_configs"] = [{"files": [f"targets/{job.name}.yml"]}]
         if job.metrics:
-            keep = {"source_labels": ["__name__"], "regex": "|".join(job.metrics), "action": "keep"}
-            config["metric_relabel_configs"] = [keep]
+            config["metric_relabel_configs"] = [keep_rule(job, cluster.extra_metrics.get(job.name, ()))]
         yield config
     if cluster.thanos:
         components = [

@@ -19,7 +19,7 @@ from yaml import YAMLError
 from ansible_collections.quorum.kubeadm.plugins.filter.monitoring import alertmanager_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.config import BackupConfig, parse_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.ineffective import ineffective_settings
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding, fatal, warning
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal, warning
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list, as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import OPTIONS as KUBELET_OPTIONS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import known_version
@@ -42,6 +42,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_result
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import MONITORING_FACTS, PREFLIGHT_FACTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.gossip_checks import check_gossip
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.rule_checks import check_rules
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.thanos_checks import check_thanos
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_arguments
 
@@ -163,6 +164,7 @@ def _monitored_host(host: str, context: StageContext) -> Iterator[Finding]:
         yield from _receivers(host, context.value(host, "kube_monitor_receivers"))
         yield from check_gossip(host, monitors, context.value, system or {})
     if host in monitors:
+        yield from check_rules(host, context.value)
         yield from check_thanos(host, monitors, context.value, (system or {}).get("arch", ""))
 
 
@@ -236,10 +238,16 @@ def check_stages(stages: Mapping[str, Sequence[str]], context: StageContext) -> 
 def check_with_plan(layout: Variables, new: Sequence[str] | None, context: StageContext) -> list[Finding]:
     """The findings of later stages that site prints with its plan. new: see SiteRequest.
 
-    stage_check repeats the checks of monitoring, once it has the facts of the monitors outside the play.
+    Monitors that the play has not read are left to stage_check, which gets their facts.
     """
     with_backups = [name for name in layout["backups"] if "etcd_backup_enabled" in context.hostvars[name]]
     hosts = stage_hosts(context.plan, layout, SiteRequest(new=new, with_backups=with_backups))
-    monitored = check_stages({"monitoring": hosts["monitoring"]}, context)
-    findings = check_stages({stage: hosts[stage] for stage in CHECKED_BY_PLAN}, context)
-    return findings + [finding for finding in monitored if finding.level == FATAL]
+    stages = {stage: hosts[stage] for stage in CHECKED_BY_PLAN}
+    stages["monitoring"] = [host for host in hosts["monitoring"] if context.node(host)]
+    return check_stages(stages, context)
+
+
+def left_by_plan(stages: Mapping[str, Sequence[str]], context: StageContext) -> dict[str, Sequence[str]]:
+    """The stages without the hosts whose monitoring check_with_plan has checked."""
+    unread = [host for host in stages.get("monitoring", ()) if host in context.facts or not context.node(host)]
+    return {**stages, "monitoring": unread}

@@ -14,6 +14,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Kubea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.user_files import check_modes, parse_user_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.lifetimes import CA, LEAF
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.config import check_receivers
+from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.extra_metrics import parse_extra_metrics
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.thanos_settings import duration_seconds
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.registries import parse_logins, parse_registries
 
@@ -134,6 +135,7 @@ CHECKS: dict[str, Callable[[Any], str]] = {
     "kube_control_plane_host_files": _files(check_modes),
     "kube_host_extra_packages": _packages,
     "kube_host_files": _files(parse_user_files),
+    "kube_monitor_extra_metrics": _parsed_by(parse_extra_metrics),
     "kube_monitor_receivers": _parsed_by(check_receivers),
     "kube_monitor_retention": _retention,
     "kube_source_logins": _parsed_by(parse_logins),

@@ -33,6 +33,12 @@ groups:
           clamp_min(sum by (cluster) (up{job="kube-api"}) - on (cluster) group_right () quorum_kubeadm_local_proxy_servers_up, 0)
           + abs(quorum_kubeadm_local_proxy_servers - on (cluster) group_left () count by (cluster) (up{job="kube-api"}))
 
+      # One series per host, so that the dashboard does not read every core. A CPU that waits for a disk is idle.
+      - record: quorum_kubeadm:cpu_used_ratio
+        expr: >-
+          clamp_min(1 - sum by (cluster, instance)
+          (avg by (cluster, instance, mode) (rate(node_cpu_seconds_total{job="kube-machines",mode=~"idle|iowait"}[2m]))), 0)
+
   - name: quorum-kubeadm
     rules:
       # API servers and load balancers
@@ -101,6 +107,21 @@ groups:
           next: ansible-playbook quorum.kubeadm.verify -i INVENTORY
           page: docs/alerts.md#apierrors
           runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#apierrors
+
+      # The selector also excludes watches and streams if kube_monitor_extra_metrics keeps the whole histogram.
+      - alert: ApiSlow
+        expr: >-
+          histogram_quantile(0.99, sum by (cluster, instance, le)
+          (rate(apiserver_request_duration_seconds_bucket{verb=~"GET|POST|PUT|PATCH|APPLY|DELETE",subresource=~"|status"}[2m]))) > 1
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: The slowest 1% of the API requests on {{ $labels.instance }} take over a second
+          cause: Common causes are a slow etcd, a slow webhook or an overloaded control plane
+          next: ansible-playbook quorum.kubeadm.verify -i INVENTORY
+          page: docs/alerts.md#apislow
+          runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#apislow
 
       - alert: VipMissing
         expr: quorum_kubeadm:vip_machines == 0 and on (cluster) up{job="kube-vip"} == 0
@@ -254,6 +275,49 @@ groups:
           page: docs/alerts.md#etcdslowdisk
           runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#etcdslowdisk
 
+      # Each restart explains two changes: the member hands over the leadership, and counts the leader that it finds on its return.
+      - alert: EtcdLeaderChanges
+        expr: >-
+          max by (cluster) (increase(etcd_server_leader_changes_seen_total[30m]))
+          - 2 * sum by (cluster) (changes(process_start_time_seconds{job="kube-etcd"}[30m])) >= 4
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: etcd in {{ $labels.cluster }} keeps changing its leader
+          cause: A slow disk, a slow network or a lack of CPU delays heartbeats. Writes stop during each election
+          next: ansible-playbook quorum.kubeadm.verify -i INVENTORY
+          page: docs/alerts.md#etcdleaderchanges
+          runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#etcdleaderchanges
+
+      # The window is short, so that the bursts of a rolling restart do not merge.
+      - alert: EtcdProposalsFailing
+        expr: rate(etcd_server_proposals_failed_total[2m]) * 60 > 1
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: Writes to etcd on {{ $labels.instance }} keep failing
+          cause: The member loses its leader, or the cluster is too slow to commit in time
+          next: ansible-playbook quorum.kubeadm.verify -i INVENTORY
+          page: docs/alerts.md#etcdproposalsfailing
+          runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#etcdproposalsfailing
+
+      # etcd records a smoothed value every 30 seconds, which is too rare for a higher percentile.
+      - alert: EtcdSlowNetwork
+        expr: >-
+          max by (cluster, instance) (histogram_quantile(0.5,
+          rate(etcd_network_peer_round_trip_time_seconds_bucket[5m]))) > 0.1
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: A round trip from etcd on {{ $labels.instance }} to a peer takes {{ $value | humanizeDuration }}
+          cause: Every write waits for a round trip, and late heartbeats cause leader elections
+          next: "On {{ $labels.instance }}, compare the rtt of each peer: ss -ti dport = :2380"
+          page: docs/alerts.md#etcdslownetwork
+          runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#etcdslownetwork
+
       # Controllers and nodes
 
       - alert: NobodyLeads
@@ -331,6 +395,45 @@ groups:
           next: ansible-playbook quorum.kubeadm.verify -i INVENTORY
           page: docs/alerts.md#manynodesnotready
           runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#manynodesnotready
+
+      # A drain starts many pods at once and delays some of them, so this uses the median.
+      - alert: PodStartupSlow
+        expr: >-
+          histogram_quantile(0.5, sum by (cluster, le) (rate(kubelet_pod_start_sli_duration_seconds_bucket[10m]))) > 30
+          and sum by (cluster) (increase(kubelet_pod_start_sli_duration_seconds_bucket{le="+Inf"}[10m])) >= 5
+        for: 20m
+        labels:
+          severity: ticket
+        annotations:
+          summary: Most pods in {{ $labels.cluster }} take over 30 seconds to start
+          cause: The scheduler, the pod network or the container runtime is slow
+          next: kubectl get events --all-namespaces --field-selector type=Warning
+          page: docs/alerts.md#podstartupslow
+          runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#podstartupslow
+
+      - alert: CpuSaturated
+        expr: quorum_kubeadm:cpu_used_ratio > 0.9
+        for: 30m
+        labels:
+          severity: ticket
+        annotations:
+          summary: Host {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its CPU time
+          cause: Its processes wait for the CPU. On a control plane, this slows down etcd and the API
+          next: "On {{ $labels.instance }}: top -b -n 1 | head -n 20"
+          page: docs/alerts.md#cpusaturated
+          runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#cpusaturated
+
+      - alert: MemoryLow
+        expr: 1 - node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes > 0.9
+        for: 15m
+        labels:
+          severity: ticket
+        annotations:
+          summary: Host {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory
+          cause: When it runs out, the kubelet evicts pods and the kernel kills processes
+          next: "On {{ $labels.instance }}: ps -eo rss,comm --sort=-rss | head"
+          page: docs/alerts.md#memorylow
+          runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#memorylow
 
       # The kubelet starts evicting at the same 15% (imagefs.available). On that disk, evictions can precede or prevent this alert.
       - alert: DiskFull
@@ -566,3 +669,21 @@ groups:
           next: No action is needed. If this alert stops, monitoring is down
           page: docs/alerts.md#watchdog
           runbook_url: https://github.com/quorum-kubeadm/quorum.kubeadm/blob/main/docs/alerts.md#watchdog
+
+  # The interval is fixed, because the observed time is counted in samples.
+  - name: quorum-kubeadm-availability
+    interval: 15s
+    rules:
+      # The VIP leads only to ready API servers. At its own address, an API server also responds without etcd.
+      - record: quorum_kubeadm:api_available
+        expr: >-
+          max by (cluster) (up{job="kube-vip"})
+          or max by (cluster) (up{job="kube-api"}) * (quorum_kubeadm:etcd_tolerance >= bool 0)
+          or max by (cluster) (up{job="kube-api"})
+
+      # Time without samples counts as neither available nor unavailable.
+      - record: quorum_kubeadm:api_availability_30d
+        expr: avg_over_time(quorum_kubeadm:api_available[30d])
+
+      - record: quorum_kubeadm:api_observed_seconds_30d
+        expr: 15 * count_over_time(quorum_kubeadm:api_available[30d])

@@ -50,6 +50,17 @@ argument_specs:
         type: dict
         default: {}
         no_log: true
+      kube_monitor_rule_files:
+        description: Absolute paths of Prometheus rule files on the controller. Ansible does not expand the templates in them.
+        type: list
+        elements: str
+        default: []
+      kube_monitor_extra_metrics:
+        description:
+          - More metrics to keep, as a list of names for each job. C(*) is a wildcard. The jobs are C(kube-api), C(kube-vip),
+            C(kube-controller-manager), C(kube-scheduler), C(kube-etcd), C(kube-kubelet) and C(kube-haproxy).
+        type: dict
+        default: {}
       kube_monitor_gossip_tls: &gossip_tls
         description:
           - Protect the connection between the monitors' Alertmanagers with mutual TLS. Set it for all monitors. It needs

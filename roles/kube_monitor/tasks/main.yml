@@ -37,22 +37,26 @@
       - path: "{{ __kube_monitor_directory }}"
       - path: "{{ __kube_monitor_directory }}/targets"
       - path: "{{ __kube_monitor_directory }}/consoles"
+      - path: "{{ __kube_monitor_directory }}/rules.d"
     files: >-
       {{ [{'path': __kube_monitor_directory ~ '/ca.crt', 'content': kube_monitor_ca}]
          + (kube_monitor_hosts | quorum.kubeadm.as_dict
             | quorum.kubeadm.monitor_files(inventory_hostname, __kube_monitor_directory, __kube_monitor_cluster))
+         + __kube_monitor_rule_files
          + (__kube_monitor_server_files if kube_monitor_server | bool else []) }}
+    prune: [monitor_rules]
     units: "{{ __kube_monitor_units if kube_monitor_server | bool else [] }}"
   register: __kube_monitor_server_config
   vars:
+    __kube_monitor_prometheus_reads:
+      - /etc/systemd/system/quorum-kubeadm-prometheus.service
+      - "{{ __kube_monitor_directory }}/prometheus.yml"
+      - "{{ __kube_monitor_directory }}/rules.yml"
     __kube_monitor_units:
       - name: quorum-kubeadm-prometheus.service
         enabled: true
         state: started
-        reads:
-          - /etc/systemd/system/quorum-kubeadm-prometheus.service
-          - "{{ __kube_monitor_directory }}/prometheus.yml"
-          - "{{ __kube_monitor_directory }}/rules.yml"
+        reads: "{{ __kube_monitor_prometheus_reads + __kube_monitor_rule_paths }}"
       - name: quorum-kubeadm-alertmanager.service
         enabled: true
         state: started

@@ -14,6 +14,11 @@ __kube_monitor_cluster:
   kubelets_verified: "{{ kube_kubelet_serving_certificates | bool }}"
   http2_option: "{{ kube_monitor_http2_option | bool }}"
   thanos: "{{ __kube_monitor_thanos.scraped | default([]) }}"
+  extra_metrics: "{{ kube_monitor_extra_metrics | quorum.kubeadm.as_dict }}"
+  rule_files: "{{ __kube_monitor_rule_paths }}"
+__kube_monitor_rule_files: >-
+  {{ kube_monitor_rule_files | quorum.kubeadm.as_list | quorum.kubeadm.monitor_rule_files(validate=kube_monitor_server | bool) }}
+__kube_monitor_rule_paths: "{{ __kube_monitor_rule_files | map(attribute='path') | list }}"
 __kube_monitor_machine_files:
   - path: "{{ __kube_monitor_program }}"
     mode: "0755"

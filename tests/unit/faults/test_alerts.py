@@ -17,7 +17,7 @@ from lab import settings
 from lab.errors import LabError
 from tests.e2e.support import Run, Site
 from tests.faults import alerts, report_alerts
-from tests.faults.alert_faults import CLOCK, FAULTS, WATCHDOG, WITH_ADDONS, WITH_PROXIES, AlertFault
+from tests.faults.alert_faults import CLOCK, FAULTS, HOST_LOAD, WATCHDOG, WITH_ADDONS, WITH_PROXIES, AlertFault
 from tests.monitoring.rules import ALERTS
 
 SCRIPTS = {
@@ -30,7 +30,7 @@ SCRIPTS = {
 
 def test_every_alert_is_caused_once() -> None:
     caused = Counter(
-        [WATCHDOG, CLOCK, *WITH_ADDONS, *WITH_PROXIES, *(name for fault in FAULTS for name in fault.alerts)]
+        [WATCHDOG, CLOCK, *HOST_LOAD, *WITH_ADDONS, *WITH_PROXIES, *(name for fault in FAULTS for name in fault.alerts)]
     )
     assert caused == Counter(alert.name for alert in ALERTS)
 
@@ -168,7 +168,8 @@ def test_a_fault_does_not_wait_for_the_rates_of_others() -> None:
         return [{"labels": {"alertname": name}, "state": state} for name, state in states.items()]
 
     with_rates = ["ApiErrors", "EtcdSlowDisk", "MonitoringBroken", "ThanosBroken", "ThanosUploadsFailing"]
-    assert sorted(alerts.LOOKING_BACK) == with_rates
+    with_rates += ["ApiSlow", "EtcdLeaderChanges", "EtcdProposalsFailing", "EtcdSlowNetwork", "PodStartupSlow"]
+    assert sorted(alerts.LOOKING_BACK) == sorted(with_rates)
     going_on = found(EtcdSlowDisk="firing", DiskFull="pending")
     assert alerts.disturbing(going_on, ["VipTwice"]) == set()
     assert alerts.disturbing(going_on, ["EtcdSlowDisk"]) == {"EtcdSlowDisk"}

@@ -5,10 +5,12 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import yaml
 
+from tests.monitoring.rules import CUSTOM_RULES
 from tests.unit.plays.rehearsal import Rehearsal, serving, watched
 from tests.unit.preflight_world import PLANES, WORKERS
 
@@ -21,7 +23,12 @@ def written(plays: Rehearsal, host: str) -> dict[str, str]:
 
 def test_every_machine_is_read_and_the_monitors_read(tmp_path: Path) -> None:
     plays = watched(tmp_path, "lb1", "lb2")
-    assert plays.play("monitoring", "-e", "kube_monitor_gossip_tls=true") == 0, plays.output
+    (tmp_path / "team.yml").write_text(CUSTOM_RULES)
+    custom = {
+        "kube_monitor_rule_files": [str(tmp_path / "team.yml")],
+        "kube_monitor_extra_metrics": {"kube-scheduler": ["scheduler_pending_pods"]},
+    }
+    assert plays.play("monitoring", "-e", json.dumps(custom), "-e", "kube_monitor_gossip_tls=true") == 0, plays.output
     sockets = {
         name: sorted(path for path in written(plays, name) if path.endswith(".socket")) for name in (*PLANES, "w1")
     }
@@ -30,6 +37,9 @@ def test_every_machine_is_read_and_the_monitors_read(tmp_path: Path) -> None:
     targets = yaml.safe_load(found["/etc/quorum-kubeadm/monitoring/targets/kube-machines.yml"])
     assert {one["labels"]["instance"] for one in targets} == {*PLANES, *WORKERS, "lb1", "lb2"}
     assert found["/etc/quorum-kubeadm/monitoring/ca.crt"] == "CA"
+    config = found["/etc/quorum-kubeadm/monitoring/prometheus.yml"]
+    assert found[yaml.safe_load(config)["rule_files"][1]] == CUSTOM_RULES
+    assert "|scheduler_pending_pods" in config
     assert "--cluster.peer=" in found["/etc/systemd/system/quorum-kubeadm-alertmanager.service"]
     tls = "/etc/quorum-kubeadm/monitoring/alertmanager-tls.yml"
     assert f" --cluster.tls-config={tls} " in found["/etc/systemd/system/quorum-kubeadm-alertmanager.service"]

@@ -17,6 +17,7 @@ from typing import Any
 import pytest
 import yaml
 
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.rules import RULES_FILE
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from tests.consistency.repo import entry_playbooks
 from tests.unit import rotation_world
@@ -260,6 +261,13 @@ CASES = (
     Case("shutdown", "-e confirm=kubernetes", powered, "confirm=yes"),
     Case("backup_etcd", "invalid: old_after_hours", variables={"etcd_backup_old_after_hours": 6}),
     Case("monitoring", "w2: it runs Rocky Linux 9.4", rocky_worker, monitors=("lb1",)),
+    Case(
+        "site",
+        "denied request",
+        variables={"kube_monitor_rule_files": [str(RULES_FILE)]},
+        answers={"host_config": {"lb2": DENIED}},
+        monitors=("lb2",),
+    ),
     Case("reset", "still a member of etcd", options="nodes=w1,cp3 confirm=kubernetes", answers=STILL_NEEDED),
     Case("restore_etcd", "cp2 has no etcdutl", without_etcdutl, f"snapshot={restores.SNAPSHOT} {restores.WORDS}"),
     Case(

@@ -56,6 +56,7 @@ def test_every_alert_fires_and_an_upgrade_fires_none(tmp_path: Path) -> None:
     late = {alert.name: 80 if alert.lasting == "1h" else 40 for alert in ALERTS}
     cases = [check(name, healthy() | world, [(f'alertname="{name}"', late[name], 1)]) for name, world in CASES.items()]
     cases.append(check("an upgrade", rolling_upgrade(), [(quiet, minute, 0) for minute in range(5, 60, 2)]))
+    cases.append(check("rolling restarts", wd.rolling_restarts(), [(quiet, minute, 0) for minute in range(5, 90)]))
     cases.append(check("nothing happens", healthy(), [(quiet, minute, 0) for minute in (5, 89)]))
     (tmp_path / "test.yml").write_text(json.dumps({"rule_files": ["rules.yml"], "tests": cases}))
     run(tmp_path, "test", "rules", "test.yml")
@@ -75,6 +76,15 @@ EDGES: dict[str, tuple[World, str]] = {
     "a guard works": ({wd.guard("check_timestamp_seconds", "cp1"): "0+60x90"}, ""),
     "a guard fails briefly": ({wd.guard("failing", "cp1"): "0x20 1x3 0x66"}, ""),
     "a CA rotation has paused for six days": (wd.rotation_since(days=6), ""),
+    "three elections": (dict.fromkeys(map(wd.elections, wd.PLANES), "1x15 2x3 3x3 4x66"), ""),
+    "a restart hides no series of elections":
+        ({wd.elections("cp1"): "0+1x90", wd.etcd_start("cp2"): "0x20 1x69"}, "EtcdLeaderChanges"),
+    "watches and logs stay open":
+        (wd.latency("cp1", DOWN, "WATCH") | wd.latency("cp1", DOWN, "GET", subresource="log"), ""),
+    "no pod starts": (wd.pod_starts(DOWN, DOWN), ""),
+    "one CronJob starts slowly": (wd.pod_starts(DOWN, "0+0.2x90"), ""),
+    "a drain starts 100 pods slowly": (wd.pod_starts(DOWN, "0x20 0+20x5 100x63"), ""),
+    "a CPU waits for a disk": ({wd.cpu("w1"): DOWN, wd.cpu("w1", "iowait"): "0+50x90"}, ""),
     "the compactor has halted": ({wd.thanos("thanos_compact_halted", "compact"): "1x90"}, "ThanosBroken"),
     "the compactor keeps failing": ({wd.thanos("thanos_compact_retries_total", "compact"): "0+1x90"}, "ThanosBroken"),
     "the store cannot list": ({wd.thanos("thanos_blocks_meta_sync_failures_total", "store"): "0+1x90"}, "ThanosBroken"),
@@ -85,7 +95,7 @@ EDGES: dict[str, tuple[World, str]] = {
 
 
 @pytest.mark.system
-def test_the_alerts_of_addons_and_thanos_fire_only_for_lasting_problems(tmp_path: Path) -> None:
+def test_alerts_fire_only_for_lasting_problems(tmp_path: Path) -> None:
     (tmp_path / "rules.yml").write_text(json.dumps(rules()))
     cases = []
     for name, (world, alert) in EDGES.items():
@@ -122,6 +132,31 @@ def test_a_cluster_without_a_vip_fires_only_its_own_alerts(tmp_path: Path) -> No
     run(tmp_path, "test", "rules", "test.yml")
 
 
+@pytest.mark.system
+def test_availability_covers_only_the_observed_time(tmp_path: Path) -> None:
+    (tmp_path / "rules.yml").write_text(json.dumps(rules()))
+    api, member = wd.up("kube-api", "cp1"), wd.up("kube-etcd", "cp1")
+    leader = wd.of("etcd_server_has_leader", "kube-etcd", "cp1")
+    # 100 probes each, with the expected percentage and observed seconds.
+    worlds = {
+        "the VIP fails twice": ({wd.VIP: "1x49 0 0 1x47", api: "1x99"}, 98, 1500),
+        "half of the samples are missing": ({wd.VIP: "1x24 stale _x49 0 1x23"}, 98, 750),
+        "no VIP, and one API server is down": ({api: "0x99", wd.up("kube-api", "cp2"): "1x99"}, 100, 1500),
+        "no VIP, and no quorum": ({api: "1x99", member: "1x99", leader: "1x39 0x9 1x49"}, 90, 1500),
+    }
+    queries = ("round(100 * quorum_kubeadm:api_availability_30d)", "round(quorum_kubeadm:api_observed_seconds_30d)")
+    cases = []
+    for name, (world, *values) in worlds.items():
+        expected = [
+            {"expr": query, "eval_time": "1485s", "exp_samples": [{"labels": '{cluster="c"}', "value": value}]}
+            for query, value in zip(queries, values)
+        ]
+        cases.append(check(name, world, []) | {"interval": "15s", "promql_expr_test": expected})
+    test = {"rule_files": ["rules.yml"], "evaluation_interval": "15s", "tests": cases}
+    (tmp_path / "test.yml").write_text(json.dumps(test))
+    run(tmp_path, "test", "rules", "test.yml")
+
+
 def test_without_a_vip_there_is_no_target_or_panel_for_one() -> None:
     files = dict(monitor_files(jb.MonitoredCluster("c", "", {}, local_proxies=True), "cp1"))
     assert files["targets/kube-vip.yml"] == []
@@ -151,7 +186,8 @@ def test_promtool_accepts_the_file_as_it_is_shipped(tmp_path: Path) -> None:
 
 def test_panels_select_the_same_series_as_the_alerts() -> None:
     expressions = " ".join(alert.expression for alert in ALERTS)
-    for fragment in (panels.CERTIFICATE_YOUNG, panels.ETCD_USED, panels.DISKS, panels.ADDON_CHECKS):
+    load = (panels.API_LATENCY, panels.PEER_ROUND_TRIP, panels.POD_STARTS, panels.MEMORY_USED)
+    for fragment in (*load, panels.CERTIFICATE_YOUNG, panels.ETCD_USED, panels.DISKS, panels.ADDON_CHECKS):
         assert fragment in expressions
 
 

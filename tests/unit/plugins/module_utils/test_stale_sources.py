@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.filter.registry_mirrors import mirror_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import MONITOR_RULES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import source_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_plan import apply_plan, make_plan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.files import Files
@@ -60,6 +61,12 @@ def test_a_listed_registry_stays_until_it_is_removed(host: FakeHost) -> None:
     assert host.names(f"{CERTS_D}/ghcr.io") == ["ca-0.pem", "hosts.toml"]
     converge(host, prune=["registry_mirrors"])
     assert host.names(CERTS_D) == ["alias.example.com"]
+
+
+def test_a_rule_file_that_left_the_inventory_is_removed(host: FakeHost) -> None:
+    host.write(f"{MONITOR_RULES}/old.yml", "groups: []")
+    converge(host, prune=["monitor_rules"], files=[file(path=f"{MONITOR_RULES}/new.yml", content="groups: []")])
+    assert host.names(MONITOR_RULES) == ["new.yml"]
 
 
 def test_the_users_files_stay(host: FakeHost) -> None:
