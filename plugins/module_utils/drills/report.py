@@ -39,7 +39,7 @@ INGRESS_STEP = (
 NOT_ISOLATED = "the partition did not hold: the target's API server was ready before it ended"
 PARTITION_STEP = (
     "Check whether a firewall reload removed the drill's nftables table, or the host has another path to etcd. "
-    "Then repeat the drill"
+    "Then repeat the drill, for longer if the host is slow"
 )
 # A shorter time without readiness could be one slow response.
 ISOLATED_SECONDS = 3.0
