@@ -52,6 +52,7 @@ manifests:
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.host_profile import (
     read_addon_manifests,
     read_profile,

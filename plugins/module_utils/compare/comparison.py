@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from itertools import groupby
 from typing import Any
 
+from ..common.log_lines import signature
 from ..common.report_rows import names
 from ..drift.difference import Difference
 from ..host import config_catalog as catalog
@@ -66,11 +67,19 @@ class Comparison:
             entry for entry in self.deviations if entry.host in working or (entry.place, entry.found) not in harmless
         ]
 
+    def _usual_errors(self) -> set[str]:
+        """Components also log errors on the hosts where they work."""
+        summaries = (summary for host in self.hosts if host.is_healthy for summary in host.profile["logs"].values())
+        return {signature(error) for summary in summaries if not summary["repeats"] for error in summary["errors"]}
+
     def logs(self, symptom: Symptom, components: Sequence[str]) -> list[Mapping[str, Any]]:
         """The summaries of these components' logs on the failing hosts, those of a crash loop first."""
         logs = [host.profile["logs"] for host in self.hosts if not symptom.hosts or host.name in symptom.hosts]
         summaries = [{"errors": self.errors[name], "repeats": False} for name in components if name in self.errors]
-        summaries += [log[name] for name in components for log in logs if name in log]
+        usual = self._usual_errors() if symptom.hosts else set()
+        for summary in (log[name] for name in components for log in logs if name in log):
+            if errors := [error for error in summary["errors"] if signature(error) not in usual]:
+                summaries.append({**summary, "errors": errors})
         return sorted(summaries, key=lambda summary: not summary["repeats"])
 
     def onset(self, symptom: Symptom) -> float | None:

@@ -14,6 +14,7 @@ from contextlib import suppress
 from typing import Any
 
 from ..common.log_lines import last_errors, signature
+from ..common.times import try_parse_time
 from ..host import config_catalog as catalog
 from ..host.daemons import UNITS
 from ..host.health_probes import read_journal, read_log_end, without_pod_errors
@@ -44,12 +45,18 @@ def summarize_runs(runs: Sequence[str], *, has_exited: bool) -> dict[str, Any]:
     }
 
 
+def _recent(log: str, now: float) -> str:
+    """The runtime starts each line with its time."""
+    lines = ((try_parse_time(line.partition(" ")[0]), line) for line in log.splitlines())
+    return "\n".join(line for moment, line in lines if moment and now - moment.timestamp() < LOG_SECONDS)
+
+
 def _container_logs(host: Host, component: str, now: float) -> Iterator[list[str]]:
     """The recent runs of each container, including init containers. The kubelet keeps the previous run's log."""
     for pod in PODS[component]:
         for folder in sorted(glob.glob(host.real(f"{POD_LOGS}/{pod}-*/*"))):
             ends = sorted(filter(None, map(read_log_end, glob.glob(f"{glob.escape(folder)}/*.log"))))
-            if runs := [text for modified, text in ends if now - modified < LOG_SECONDS]:
+            if runs := [_recent(text, now) for modified, text in ends if now - modified < LOG_SECONDS]:
                 yield runs
 
 

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, Shell, read_step
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.host_filters import parse_iptables
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.rules import Chain
@@ -182,13 +183,24 @@ def test_no_secret_leaves_a_host(cluster: Cluster) -> None:
 def test_an_init_container_in_a_crash_loop_gives_evidence_and_no_restart(cluster: Cluster) -> None:
     node = cluster.nodes["w2"]
     for run in (3, 4):
-        write(node, f"/var/log/pods/kube-system_calico-node-a_1/install-cni/{run}.log", f"T stderr F odd state {run}\n")
+        write(
+            node,
+            f"/var/log/pods/kube-system_calico-node-a_1/install-cni/{run}.log",
+            f"{format_time(time.time())} stderr F odd state {run}\n",
+        )
     write(node, "/var/log/dpkg.log", time.strftime("%Y-%m-%d %H:%M:%S upgrade runc:amd64 1.1 1.2\n"))
     cluster.age = MONTH
     (row,) = cluster.explain(failure("system pods", "w2", "calico-node: CrashLoopBackOff"))
     assert row["evidence"] == ["odd state 4"]
     assert "a restart will not help, because it has already restarted with the same error" in row["next_step"]
     assert [change.partition(": ")[2] for change in row["changes"]] == ["packages on w2: runc 1.2"]
+
+
+def test_an_error_that_healthy_hosts_also_log_is_no_evidence(cluster: Cluster) -> None:
+    for number, node in enumerate(cluster.nodes.values()):
+        node.outputs["journalctl"] = f"error: housekeeping took {number} s"
+    cluster.nodes["w2"].outputs["journalctl"] += "\nerror: odd state"
+    assert cluster.explain(NOT_READY)[0]["evidence"] == ["error: odd state"]
 
 
 def test_a_failure_on_every_node_is_one_row_without_a_restart(cluster: Cluster) -> None:
