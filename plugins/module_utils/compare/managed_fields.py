@@ -25,7 +25,7 @@ OWN_MANAGERS = (
 
 
 @dataclass(frozen=True)
-class Write:
+class FieldWrite:
     manager: str
     age: float | None
     fields: Object
@@ -40,11 +40,11 @@ def age_of(timestamp: object, now: datetime) -> float | None:
     return max(0.0, (now - moment).total_seconds()) if moment else None
 
 
-def writes(obj: Object, now: datetime) -> list[Write]:
+def writes(obj: Object, now: datetime) -> list[FieldWrite]:
     """The newest first, without updates of the status."""
     entries = [entry for entry in rows(obj["metadata"].get("managedFields")) if entry.get("subresource") != "status"]
     return [
-        Write(str(entry.get("manager")), age_of(entry.get("time"), now), mapping(entry.get("fieldsV1")))
+        FieldWrite(str(entry.get("manager")), age_of(entry.get("time"), now), mapping(entry.get("fieldsV1")))
         for entry in sorted(entries, key=lambda entry: str(entry.get("time", "")), reverse=True)
     ]
 
@@ -57,6 +57,6 @@ def _owns(fields: Object, path: FieldPath) -> bool:
     return any(key in fields and _owns(fields[key], path[1:]) for key in keys)
 
 
-def foreign_write(history: Sequence[Write], path: FieldPath = ()) -> Write | None:
+def foreign_write(history: Sequence[FieldWrite], path: FieldPath = ()) -> FieldWrite | None:
     """The last write of this field by a person or another tool."""
     return next((write for write in history if write.is_foreign and write.fields and _owns(write.fields, path)), None)

@@ -23,7 +23,7 @@ from ..common.secret_flags import HIDDEN, shown_value
 from ..common.secret_text import hide_directives, hide_shapes
 from .deviation import Deviation, describe_lines, distinct_terms, is_redacted, sed_pattern, sed_replacement
 from .host_files import text_lines
-from .managed_fields import FieldPath, Object, Write, foreign_write, writes
+from .managed_fields import FieldPath, FieldWrite, Object, foreign_write, writes
 
 WORKLOADS = ("DaemonSet", "Deployment")
 ACCESS = ("ServiceAccount", "ClusterRole", "ClusterRoleBinding", "Role", "RoleBinding")
@@ -133,7 +133,7 @@ class ObjectComparison:
             elif write or value is None:
                 yield self._field(live, wanted, path, wanted_value, write)
 
-    def _deviation(self, obj: Object, found: str, undo: str, write: Write | None, *terms: str) -> Deviation:
+    def _deviation(self, obj: Object, found: str, undo: str, write: FieldWrite | None, *terms: str) -> Deviation:
         denials = ("forbidden", "unauthorized", "serviceaccount") if obj["kind"] in ACCESS else ()
         found += f" (by {write.manager})" if write else ""
         age = write.age if write else None
@@ -145,7 +145,7 @@ class ObjectComparison:
         commands = [command, *(kubectl(workload, "rollout restart") for workload in restarted)]
         return NextStep(f"{purpose}: ", Shell(" && ".join(commands), CONTROLLER))
 
-    def _field(self, live: Object, wanted: Object, path: FieldPath, value: Any, write: Write | None) -> Deviation:
+    def _field(self, live: Object, wanted: Object, path: FieldPath, value: Any, write: FieldWrite | None) -> Deviation:
         current, expected = _shown(live, path), _shown(wanted, path)
         pointer = "".join(f"/{str(key).replace('~', '~0').replace('/', '~1')}" for key in path)
         patch = {"op": "remove", "path": pointer} if value is None else {"op": "add", "path": pointer, "value": value}
@@ -158,7 +158,7 @@ class ObjectComparison:
         deviation = self._deviation(live, found, undo, write, *distinct_terms(added, missing))
         return replace(deviation, is_harmful=not current and not set(path[-2:]).isdisjoint(ESSENTIAL))
 
-    def _text(self, live: Object, key: str, wanted: str, write: Write) -> Iterator[Deviation]:
+    def _text(self, live: Object, key: str, wanted: str, write: FieldWrite) -> Iterator[Deviation]:
         # A passage alone may not look like a secret, so only lines that the whole text keeps are shown.
         public = set(text_lines(live["data"][key]))
         for old, new in text_edits(live["data"][key], wanted):

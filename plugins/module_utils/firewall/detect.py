@@ -6,13 +6,13 @@
 from __future__ import annotations
 
 import json
-import os
 import re
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
 from ..host.host import Host
 from ..host.kernel import READY, Kernel
+from ..host.ssh_session import read_ssh_session
 from ..host.systemd import Unit, read_units
 
 UNITS = ("firewalld", "nftables")
@@ -80,16 +80,6 @@ def read_firewall(host: Host, units: Mapping[str, Unit]) -> dict[str, Any] | Non
     from .read import read_chains  # noqa: PLC0415 - slow to import and rarely needed
 
     chains = read_chains(host, firewalls)
-    return {"chains": [chain.as_dict() for chain in chains], "client": ssh_client(host)} if chains else None
-
-
-def ssh_client(host: Host) -> str:
-    """The address that Ansible connects from, or "". sudo drops SSH_CONNECTION, so look in the parent processes."""
-    pid = os.getppid()
-    while pid > 1:
-        found = re.search(r"(?:^|\0)SSH_CONNECTION=([0-9a-fA-F.:]+) ", host.read_text(f"/proc/{pid}/environ") or "")
-        if found:
-            return found.group(1)
-        fields = (host.read_text(f"/proc/{pid}/stat") or "").rpartition(")")[2].split()
-        pid = int(fields[1]) if len(fields) > 1 else 0
-    return ""
+    return (
+        {"chains": [chain.as_dict() for chain in chains], "client": read_ssh_session(host).client} if chains else None
+    )
