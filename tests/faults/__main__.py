@@ -36,6 +36,7 @@ from tests.faults import (
     adoption_kubespray,
     alerts,
     anywhere,
+    awkward,
     colocated,
     conformance,
     diagnosis,
@@ -402,6 +403,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "own-kernel": on_own_kernels,
     "diagnosis": diagnosed,
     "incidents": scored,
+    "awkward": in_parts(awkward.MACHINES, upgrades.CPUS, awkward.rows),
     "zones": on_lab(zones.MACHINES, zones.CPUS, lambda site: zones.ZoneCampaign(site).steps()),
     "ordinary": in_parts(
         ordinary_cases.MACHINES, ordinary.CPUS, lambda site, only: ordinary.OrdinaryCampaign(site, only).rows(), KIND
