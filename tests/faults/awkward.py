@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterator
 from functools import partial
 
 from tests.e2e.support import Run, Site
-from tests.faults import numbered_steps, operations, report_rows
+from tests.faults import logged_campaign, numbered_steps, operations, report_rows
 from tests.faults.awkward_cluster import CORDONED, DEAD_OUTSIDER, FULL, READY_OUTSIDER, AwkwardCluster
 from tests.faults.numbered_steps import NumberedStep
 from tests.faults.steps import Passed, problem_of
@@ -83,4 +83,4 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
 
 def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
-    return numbered_steps.section("An awkward but healthy cluster", SETUP, data)
+    return logged_campaign.section("An awkward but healthy cluster", SETUP, range(1, 5), data)

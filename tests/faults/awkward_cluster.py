@@ -96,8 +96,14 @@ class AwkwardCluster:
         """A new namespace rejects pods until it has its service account."""
         path: str = self.api.resource(obj).path(obj)
         polling.retry(lambda: self.api.create(path.rpartition("/")[0], obj), ApiError, 10)
-        self._undo.callback(self.api.delete, path)
+        self._undo.callback(self._delete, path)
         return path
+
+    def _delete(self, path: str) -> None:
+        """The next step creates the object again, so it must be gone."""
+        self.api.delete(path)
+        if polling.wait(lambda: self.api.find(path), 120):
+            raise LabError(f"{path} was not deleted")
 
     def _arrange_nodes(self) -> None:
         kubectl = self.site.kubectl

@@ -81,7 +81,7 @@ SUBJECTS = {
     "vm": "A worker in a VM",
     "power-cuts": "Power cuts that lose the page cache, during and just after each operation",
     "own-kernel": "Reboots, graceful shutdown, kernel checks and an upgrade with control planes in VMs",
-    "awkward": "`verify` and `rolling_restart` pass on an awkward but healthy cluster",
+    "awkward": "No false alarm on an awkward but healthy cluster",
     "diagnosis": "`verify` names the cause of each fault, and its next step repairs it",
     "incidents": "`verify` finds the cause of a fault by comparison, and its commands repair it",
     "zones": "Loss of a zone",

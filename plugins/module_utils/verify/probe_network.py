@@ -196,7 +196,7 @@ class NetworkTests:
 
     def _error_row(self, test: ConnectionTest, error: ApiError | UnreachableError) -> Row:
         """A request that did not reach its pod says nothing about the path that it was meant to test."""
-        found, node = error.found or error.what, test.source.node
+        found, node = error.found.strip() or error.what, test.source.node
         status = error.status if isinstance(error, ApiError) else 0
         if status in REJECTED or is_denial(found):
             return untested_row(
