@@ -82,6 +82,10 @@ class Comparison:
                 summaries.append({**summary, "errors": errors})
         return sorted(summaries, key=lambda summary: not summary["repeats"])
 
+    def last_words(self, symptom: Symptom, component: str) -> list[str]:
+        logs = (host.profile["logs"] for host in self.hosts if host.name in symptom.hosts)
+        return next((list(log[component]["last"]) for log in logs if component in log), [])
+
     def onset(self, symptom: Symptom) -> float | None:
         return max(
             (age for host, age in self.onsets.items() if not symptom.hosts or host in symptom.hosts), default=None

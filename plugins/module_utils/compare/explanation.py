@@ -91,15 +91,16 @@ class Explainer:
 
     def _errors(self, row: Result, symptom: Symptom) -> str:
         related = [row, *(other for other in self.rows if other.get("blocked_by") == _label(row))]
-        lines = [line for entry in related for line in (entry["found"], *entry.get("evidence", ()))]
+        lines = [line for entry in related for line in (entry["check"], entry["found"], *entry.get("evidence", ()))]
         lines += [line for log in self.comparison.logs(symptom, symptom.dependencies.direct) for line in log["errors"]]
         return "\n".join(lines)
 
     def explain(self, row: Result) -> Explanation:
         symptom = self.symptom(row)
         logs = self.comparison.logs(symptom, [*symptom.dependencies.direct[:1], addon_namespace(row)])
-        if logs and not row.get("evidence") and "is inactive" not in row["found"]:
-            row = {**row, "evidence": logs[0]["errors"]}
+        evidence = logs[0]["errors"] if logs else self.comparison.last_words(symptom, row["check"])
+        if evidence and not row.get("evidence") and "is inactive" not in row["found"]:
+            row = {**row, "evidence": evidence}
         onset = self.comparison.onset(symptom)
         candidates = ranking.rank(self.comparison.suspects(symptom), symptom, self._errors(row, symptom), onset)
         is_conclusive = _is_conclusive(row) or self._follows_another(row)

@@ -7,10 +7,9 @@ from __future__ import annotations
 
 import posixpath
 import shlex
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import zip_longest
-from typing import Any
 
 from ..common.next_steps import CONTROLLER, Manual, NextStep, Playbook, Shell
 from ..common.paths import KUBELET_CONF, STATIC_PODS
@@ -26,13 +25,15 @@ from .deviation import Deviation, describe_lines, distinct_terms, is_redacted, q
 from .host_files import FINGERPRINT
 from .peers import CONTROL_PLANE, WORKER, ComparedHost, peers_of
 
-File = Mapping[str, Any]
+# A node can work without some of the files in these directories.
+_OPTIONAL = ("/opt/cni/bin/", "/etc/default/", "/etc/sysconfig/", "/etc/containerd/certs.d/", "/usr/local/")
 
 
 def _deviation(host: ComparedHost, path: str, entry: ConfigFile, found: str, undo: str) -> Deviation:
     file = host.profile["files"].get(path)
+    is_lost = not file and not path.startswith(_OPTIONAL)
     terms = (path, posixpath.basename(path)) if entry.style == catalog.BINARY else (path,)
-    return Deviation(host.name, entry.component, path, found, undo, terms, file and file["age"], is_harmful=not file)
+    return Deviation(host.name, entry.component, path, found, undo, terms, file and file["age"], is_harmful=is_lost)
 
 
 def _restore(host: ComparedHost, path: str, component: str) -> NextStep:

@@ -41,6 +41,8 @@ def summarize_runs(runs: Sequence[str], *, has_exited: bool) -> dict[str, Any]:
     signatures = [signature(errors[-1]) for errors in endings]
     return {
         "errors": last_errors("\n".join(runs), or_last_line=has_exited),
+        # A component that hangs may log no error.
+        "last": last_errors("\n".join(runs), or_last_line=True),
         "repeats": len(set(signatures)) < len(signatures),
     }
 
@@ -70,7 +72,7 @@ def read_errors(host: Host, now: float) -> dict[str, dict[str, Any]]:
         containers = [summarize_runs(runs, has_exited=len(runs) > 1) for runs in _container_logs(host, component, now)]
         if containers:
             summaries[component] = max(containers, key=lambda summary: (summary["repeats"], bool(summary["errors"])))
-    return {component: summary for component, summary in summaries.items() if summary["errors"]}
+    return {component: summary for component, summary in summaries.items() if summary["last"]}
 
 
 def _package_changes(host: Host) -> Iterator[tuple[float, str]]:

@@ -27,7 +27,7 @@ MOUNT, PORT, UNIT, FLAG, VERSION = "mount", "TCP port", "unit", "running flag", 
 COMMAND_SECONDS = 10.0
 # Stands for the interface with the node's address, whose name differs between machines.
 UPLINK = "UPLINK"
-MAX_ROUTES = 5000
+MAX_ROUTES, MAX_TARGETS = 5000, 20
 # The kernel scales most other settings to the machine, so they differ between healthy nodes.
 SYSCTLS = (
     *(f"net/ipv4/{name}" for name in ("ip_forward", "ip_local_port_range", "ip_nonlocal_bind", "ip_default_ttl")),
@@ -81,6 +81,15 @@ def _routes(host: Host) -> Settings:
     return routes
 
 
+def _rule_targets(host: Host, rule: str) -> str:
+    """The destinations in the routing table that a rule selects. "" if it selects none."""
+    table = re.search(r" lookup (\w+)", rule)
+    if not table:
+        return ""
+    listed = () if table[1] in ("local", "main", "default") else _lines(host, "ip", "route", "show", "table", table[1])
+    return " ".join(["routes:", *sorted(dict(parse_routes(listed, "0.0.0.0/0")), key=len)[:MAX_TARGETS]])
+
+
 def _sysctls(host: Host, interfaces: Sequence[str]) -> Settings:
     names = [*SYSCTLS, *(f"net/ipv4/conf/{link}/{name}" for link in ("all", *interfaces) for name in INTERFACE_SYSCTLS)]
     values = {name: host.read_text(f"/proc/sys/{name}") for name in names}
@@ -115,7 +124,7 @@ def read_network(host: Host, links: Sequence[Mapping[str, Any]], uplink: str) ->
     neighbors = (line.split() for line in _lines(host, "ip", "neighbor", "show", "nud", "permanent", "dev", uplink))
     settings = {
         ROUTE: _routes(host),
-        ROUTING_RULE: {f"pref {rule}": "" for rule in rules},
+        ROUTING_RULE: {f"pref {rule}": _rule_targets(host, rule) for rule in rules},
         NEIGHBOR: {words[0]: " ".join(words[1:3]) for words in neighbors},
         QDISC: _shapers(host, list(used)),
         LINK: {name: "up" if "UP" in link["flags"] else "down" for name, link in used.items()},

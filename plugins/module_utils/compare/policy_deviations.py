@@ -11,7 +11,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import datetime
 
-from ..common.next_steps import CONTROLLER, NextStep, Shell
+from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, Shell
 from ..common.unchecked import mapping, rows
 from ..host import config_catalog as catalog
 from ..verify.repairs import kill_container, restart_agent
@@ -66,7 +66,13 @@ def default_role(kind: str, name: str, live: Object | None, control_plane: str, 
     is_gone = not (live and (live.get("rules") or live.get("subjects")))
     if write or is_gone:
         restart = Shell(kill_container(catalog.API_SERVER, f"{catalog.API_SERVER}-{control_plane}"), control_plane)
-        undo = NextStep(f"An API server restores it when it starts. Restart one, on {control_plane}: ", restart)
+        undo = NextStep(
+            "An API server restores it when it starts: ",
+            Playbook("rolling_restart", nodes=control_plane, restart_pods=catalog.API_SERVER),
+            OR,
+            f". If that is refused, and another API server is ready, on {control_plane}: ",
+            restart,
+        )
         found = f"was changed by {write.manager}" if write else "is missing or empty"
         place, age = f"the {kind} {name}", write.age if write else None
         yield Deviation(

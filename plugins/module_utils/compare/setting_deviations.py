@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -13,6 +14,7 @@ from ..common.next_steps import Manual, NextStep, Playbook, Shell
 from ..common.report_rows import names
 from ..firewall.rules import network
 from ..host import config_catalog as catalog
+from ..verify.probe_network import LARGE_PACKETS
 from ..verify.repairs import restart_agent
 from . import host_settings as kinds
 from .deviation import Deviation, describe_lines, distinct_terms
@@ -21,6 +23,8 @@ from .peers import ComparedHost, peers_of
 
 # The interfaces that an agent creates, by the start of their names.
 _AGENTS = {"flannel": "flannel", "vxlan": "calico-node", "cilium": "cilium"}
+_RESTRICTIONS = ("disable_ipv6", "ip_no_pmtu_disc", "arp_ignore", "arp_filter", "ip_unprivileged_port_start")
+_EXECUTED = ("/opt/cni/bin", "/var/lib/containerd")
 # A setting of these kinds exists only while its interface or process does, so its absence says nothing.
 _DEPENDENT = (kinds.MTU, kinds.OFFLOAD, kinds.ADDRESS, kinds.SYSCTL, kinds.PORT, kinds.VERSION, kinds.MOUNT)
 
@@ -139,16 +143,37 @@ def _route_peers(host: ComparedHost, peers: list[ComparedHost], name: str, netwo
     return [] if is_own else [peer for peer in peers if not _owns_route(peer, name)]
 
 
+def _diverts(rule: DifferingSetting, addresses: Sequence[str]) -> bool:
+    """A VPN's rule is harmless unless its table has a route to the cluster. A rule without a table drops packets."""
+    selectors = re.findall(r"(?:from|to) (?!all)(\S+)", rule.name)
+    if ("fwmark" in rule.name and " not " not in rule.name) or not all(overlaps(text, addresses) for text in selectors):
+        return False
+    return not rule.own or any(overlaps(destination, addresses) for destination in rule.own.split())
+
+
+def _is_stricter(sysctl: DifferingSetting) -> bool:
+    """Tuning raises a limit or relaxes a filter, which breaks nothing."""
+    own, expected = (
+        [int(number) for number in re.findall(r"\d+", text or "")] or [0] for text in (sysctl.own, sysctl.expected)
+    )
+    if sysctl.name.endswith("rp_filter"):
+        return own == [1]
+    if sysctl.name.endswith(("ip_local_port_range", "ip_local_reserved_ports")):
+        return (own[-1] - own[0] < expected[-1] - expected[0]) == sysctl.name.endswith("range")
+    return own > expected if sysctl.name.endswith(_RESTRICTIONS) else own < expected
+
+
 def _is_harmful(kind: str, setting: DifferingSetting, networks: Networks) -> bool:
     """Whether the host's value can break traffic or a component, as opposed to only being different."""
     addresses = (*networks.internal, *networks.machines)
     rules = {
         kinds.ROUTE: overlaps(setting.name, addresses) and not (setting.name.endswith("/0") and setting.own),
         kinds.NEIGHBOR: overlaps(setting.name, addresses),
-        kinds.ROUTING_RULE: "fwmark" not in setting.name or " not " in setting.name,
-        kinds.MOUNT: setting.own != "rw,exec",
+        kinds.ROUTING_RULE: _diverts(setting, addresses),
+        kinds.MOUNT: str(setting.own).startswith("ro") or (setting.name in _EXECUTED and setting.own != "rw,exec"),
         kinds.OFFLOAD: setting.own == "on",
-        kinds.SYSCTL: not (setting.name.endswith(("forwarding", "ip_forward")) and setting.own == "1"),
+        kinds.SYSCTL: kind == kinds.SYSCTL and _is_stricter(setting),
+        kinds.MTU: False,
         kinds.VERSION: False,
     }
     return rules.get(kind, True)
@@ -156,6 +181,8 @@ def _is_harmful(kind: str, setting: DifferingSetting, networks: Networks) -> boo
 
 def _is_reported(kind: str, setting: DifferingSetting) -> bool:
     """A host that lacks its peers' problem has no problem."""
+    if kind == kinds.ROUTING_RULE and None not in (setting.own, setting.expected):
+        return False
     if setting.own is None:
         return kind in (kinds.ROUTE, kinds.ROUTING_RULE) or (kind == kinds.LINK and setting.name != "cni0")
     return setting.own not in ("up", "set", "not masked")
@@ -187,6 +214,7 @@ def _compare(
     if not _is_reported(kind, setting):
         return None
     found, terms = _describe(setting, names(peer.name for peer in peers)), distinct_terms([setting.name], ())
+    terms += (LARGE_PACKETS,) if kind == kinds.MTU else ()
     deviation = Deviation(
         host.name, _component(kind, name), f"the {kind} {setting.name}", found, _UNDO[kind](setting), terms
     )

@@ -130,7 +130,7 @@ def test_a_forward_chain_is_named_once_and_its_step_keeps_the_users_rules(cluste
     ("output", "command"),
     [
         (
-            {"ip rule": "100:\tfrom all to 10.0.0.0/8 lookup 52"},
+            {"ip rule": "100:\tfrom all to 10.0.0.0/8 lookup 52", "ip route show": "default dev wg0"},
             "ip rule delete pref 100 from all to 10.0.0.0/8 lookup 52",
         ),
         ({"ip neighbor": "192.0.2.1 lladdr 02:00:00:00:00:01 PERMANENT"}, "ip neighbor delete 192.0.2.1 dev ens5"),
@@ -161,6 +161,15 @@ def test_routes_and_sysctls(cluster: Cluster) -> None:
     assert "the route 10.244.1.0/24 on w2 is missing" in cluster.explain(*CUT_OFF)[0]["found"]
     write(node, "/proc/sys/net/ipv4/conf/flannel.1/forwarding", "0")
     assert "net.ipv4.conf.flannel/1.forwarding on w2 is `0`" in str(cluster.explain(*CUT_OFF)[0])
+
+
+def test_tuning_and_a_vpn_are_listed_but_not_blamed(cluster: Cluster) -> None:
+    for name, node in cluster.nodes.items():
+        write(node, "/proc/sys/net/core/somaxconn", "65535" if name == "w2" else "4096")
+    cluster.nodes["w2"].outputs |= {"ip rule": "5270:\tfrom all lookup 52", "ip route show": "198.51.100.7 dev vpn0"}
+    first = cluster.explain(*CUT_OFF)[0]
+    assert first["next_step"].startswith("The cause is unknown")
+    assert len(first["differences"]) == 2
 
 
 def test_a_comment_in_a_rule_stays_text() -> None:
