@@ -23,7 +23,7 @@ def test_lists_honor_namespaces_selectors_and_pages() -> None:
     assert (api.list(PODS), list(api.pages("/api/v1/pods")), api.list("/api/v1/nodes")) == ([WEB], [WEB, DB], [])
     assert len(api.sent("GET /api/v1/pods")) == 2
     for query in ({"labelSelector": "app"}, {"labelSelector": "app=web"}, {"fieldSelector": "spec.nodeName!=w2"}):
-        assert api.list("/api/v1/pods", query) == [WEB]
+        assert list(api.pages("/api/v1/pods", query)) == [WEB]
     with pytest.raises(AssertionError, match="does not understand"):
         api.list(PODS, {"labelSelector": "app in (web)"})
 
