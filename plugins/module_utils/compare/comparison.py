@@ -67,6 +67,16 @@ class Comparison:
             entry for entry in self.deviations if entry.host in working or (entry.place, entry.found) not in harmless
         ]
 
+    def with_copies(self, causes: Sequence[Deviation]) -> list[Deviation]:
+        """The same change on other failing hosts is part of the same cause."""
+        failing = {host.name for host in self.hosts if not host.is_healthy}
+        same = {(cause.place, cause.found) for cause in causes}
+        return [
+            entry
+            for entry in self.deviations
+            if entry in causes or (entry.host in failing and (entry.place, entry.found) in same)
+        ]
+
     def _usual_errors(self) -> set[str]:
         """Components also log errors on the hosts where they work."""
         summaries = (summary for host in self.hosts if host.is_healthy for summary in host.profile["logs"].values())

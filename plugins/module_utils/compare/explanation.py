@@ -107,6 +107,7 @@ class Explainer:
         causes = ranking.likely_causes(
             [entry for entry in candidates if not is_conclusive or _overrules(entry, row, symptom)]
         )
+        causes = self.comparison.with_copies(causes)
         others = [candidate.deviation for candidate in candidates if candidate.deviation not in causes]
         changes = ranking.recent_changes(self.comparison.changes, symptom, onset)
         details = {
@@ -146,9 +147,21 @@ def _overrules(candidate: ranking.WeighedDeviation, row: Result, symptom: Sympto
     return candidate.is_quoted or is_own or is_threshold
 
 
+def _undo(causes: Sequence[Deviation]) -> NextStep:
+    """One run takes all hosts, because a run for only one of them would fail its closing verify."""
+    steps = [NextStep(step) for step in dict.fromkeys(cause.undo for cause in causes)]
+    actions = [action for step in steps for action in step.actions]
+    runs = [action for action in actions if isinstance(action, Playbook) and "nodes" in action.options]
+    nodes = [run.options["nodes"] for run in runs]
+    merged = [Playbook(run.name, **{**run.options, "nodes": nodes}) for run in runs]
+    if len(steps) == len(actions) == len(runs) > 1 and all(run == merged[0] for run in merged):
+        return NextStep(steps[0].partition(str(runs[0]))[0], merged[0])
+    return join_steps(" Then: ", steps)
+
+
 def _explained(row: Result, causes: Sequence[Deviation], *, repeats: bool) -> dict[str, Any]:
     """A crash loop that a difference causes does not end, so its warning becomes a failure."""
-    step = join_steps(" Then: ", dict.fromkeys(cause.undo for cause in causes))
+    step = _undo(causes)
     cause = "; ".join(_merged(causes)[:DIFFERENCES_SHOWN])
     status = "fail" if repeats else row["status"]
     return _with_step({**row, "status": status, "found": f"{row['found'].rstrip('.')}. Likely cause: {cause}"}, step)

@@ -180,12 +180,20 @@ def _attributes(host: ComparedHost, path: str, entry: ConfigFile, peers: Sequenc
     return None
 
 
+def _takes_precedence(host: ComparedHost, path: str) -> bool:
+    """The runtime uses only the first CNI configuration, and a binary in /usr/local hides the installed one."""
+    first = min((name for name in host.profile["files"] if name.startswith("/etc/cni/net.d/")), default="")
+    return path == first or path.startswith("/usr/local/")
+
+
 def _against_peers(host: ComparedHost, path: str, entry: ConfigFile, peers: list[ComparedHost]) -> Iterator[Deviation]:
     file, others = host.profile["files"].get(path), names(peer.name for peer in peers)
     references = [(peer, peer.profile["files"][path]["lines"]) for peer in peers if path in peer.profile["files"]]
     # A key or a manifest that the peers lack is their problem.
     if file and not references and "*" in entry.pattern and entry.style != catalog.OPAQUE:
-        yield _extra(host, path, entry, f"does not exist on {others}")
+        yield replace(
+            _extra(host, path, entry, f"does not exist on {others}"), is_harmful=_takes_precedence(host, path)
+        )
     if len(references) < len(peers):
         return
     if file and (deviation := _attributes(host, path, entry, peers)):

@@ -57,10 +57,15 @@ def _weigh(deviation: Deviation, symptom: Symptom, errors: str, onset: float | N
 
 
 def rank(deviations: Iterable[Deviation], symptom: Symptom, errors: str, onset: float | None) -> list[WeighedDeviation]:
-    """The relevant ones, the most likely first. Of two with the same weight, the newer one wins."""
+    """The relevant ones, the most likely first. Of two with the same weight, the newer one wins.
+
+    The kernel's state has no age and comes last, because it often follows from a file.
+    """
     candidates = [_weigh(deviation, symptom, errors, onset) for deviation in deviations]
     relevant = [candidate for candidate in candidates if candidate.weight]
-    return sorted(relevant, key=lambda candidate: (-candidate.weight, candidate.deviation.age or 0))
+    return sorted(
+        relevant, key=lambda candidate: (-candidate.weight, candidate.deviation.age is None, candidate.deviation.age)
+    )
 
 
 def likely_causes(candidates: Sequence[WeighedDeviation]) -> list[Deviation]:

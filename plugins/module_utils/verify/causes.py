@@ -106,7 +106,7 @@ LAYERS = (
     Layer("outside endpoint", check="api", pattern=ONLY_OUTSIDE),
     Layer("endpoint name"),
     Layer("vip", (), ("vip endpoint", "api access")),
-    Layer("vip endpoint", (), ("api access", "nodes"), "api"),
+    Layer("vip endpoint", (), ("api access", "nodes", "kube-proxy", "service"), "api"),
     Layer("backends", (), ("api access",)),
     Layer("proxy upstream", PROXY_CLIENTS, check="local proxy", pattern=NO_API_SERVER),
     Layer("local proxy", PROXY_CLIENTS),

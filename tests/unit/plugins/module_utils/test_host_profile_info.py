@@ -172,6 +172,21 @@ def test_tuning_and_a_vpn_are_listed_but_not_blamed(cluster: Cluster) -> None:
     assert len(first["differences"]) == 2
 
 
+def test_the_same_edit_on_several_hosts_is_one_row_and_one_run(cluster: Cluster) -> None:
+    for name in ("w1", "w2"):
+        cluster.nodes[name].edit(CONFIG, "overlayfs", "btrfs")
+    first, second = cluster.explain(failure("nodes", "w1"), NOT_READY)
+    assert read_step(first).actions == (Playbook("repair_node", nodes="w1,w2", repair_files=CONFIG),)
+    assert second["blocked_by"] == "nodes (w1)"
+
+
+def test_a_file_comes_before_the_route_that_follows_from_it(cluster: Cluster) -> None:
+    write(cluster.nodes["w2"], "/etc/cni/net.d/05-other.conflist", "{}")
+    cluster.nodes["w2"].routes.append("10.244.250.0/24 dev cni1")
+    cluster.age = MONTH
+    assert "Likely cause: /etc/cni/net.d/05-other.conflist" in cluster.explain(*CUT_OFF)[0]["found"]
+
+
 def test_a_comment_in_a_rule_stays_text() -> None:
     (rule,) = parse_iptables("iptables", '*filter\n[1:1] -A INPUT -m comment --comment "$(id)" -j DROP')
     assert rule["undo"] == "iptables -t filter -D INPUT -m comment --comment '$(id)' -j DROP"
