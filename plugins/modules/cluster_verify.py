@@ -329,7 +329,8 @@ def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
         report_addons=params["report_addons"],
     )
     if is_full:
-        checks.diagnose = partial(diagnose, clients, expected, probe, KubeletProbe(clients.new_client))
+        kubelets = KubeletProbe(clients.new_client, lambda: checks.ready_servers)
+        checks.diagnose = partial(diagnose, clients, expected, probe, kubelets)
         checks.read_token_keys = cache(clients.read_token_keys)
         checks.turn = secrets.randbelow(1 << 30)
     try:

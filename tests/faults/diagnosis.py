@@ -86,7 +86,8 @@ def perform(site: Site, action: NextAction, subject: str) -> str:
 def follow(site: Site, fault: Fault, rows: Sequence[Row], undone: set[Fault]) -> str:
     """Follow the recommended alternative of each of the fault's rows. Returns the problem, or ""."""
     steps = {read_step(row): row["subject"] for row in rows_about(fault, rows)}
-    if not all(fault.manual in step for step in steps):
+    by_hand = [step for step in steps if not step.actions or any(map(needs_person, step.actions))]
+    if not all(fault.manual in step for step in by_hand):
         return f"a next step does not say '{fault.manual}': {list(steps)}"
     for step, subject in steps.items():
         for action in step.actions or [Manual(step)]:
@@ -117,7 +118,10 @@ def describe(faults: Sequence[Fault], rows: Sequence[Row]) -> str:
     for fault in faults:
         actions = read_step(rows_about(fault, rows)[0]).actions
         playbooks = [f"`{action.name}`" for action in actions if isinstance(action, Playbook)]
-        repair = " and ".join([*playbooks, *(["manual work"] if fault.manual else [])]) or "a command"
+        repair = (
+            " and ".join([*playbooks, *(["manual work"] if not actions or any(map(needs_person, actions)) else [])])
+            or "a command"
+        )
         repairs.append(f"`{rows_about(fault, rows)[0]['check']}`, repaired by {repair}")
     return "; ".join(repairs)
 

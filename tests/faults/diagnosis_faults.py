@@ -34,7 +34,7 @@ class Fault:
     cause: tuple[str, str]
     # Runs in place of the work that the next step leaves to a person, and otherwise cleans up after the repair.
     undo: tuple[Script, ...] = ()
-    # The words with which the next step must describe that work. Empty if its commands must be enough.
+    # The words with which the next step must describe any such work. Empty if its commands must be enough.
     manual: str = ""
     status: str = "fail"
     # How long the fault needs to show.

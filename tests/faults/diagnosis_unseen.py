@@ -39,7 +39,6 @@ def restart(container: str) -> str:
 
 RUNC = "/usr/bin/runc"
 CHECKPOINT = "/var/lib/kubelet/cpu_manager_state"
-KUBELET_CONFIG = "/var/lib/kubelet/config.yaml"
 API_SERVER = f"{MANIFESTS}/kube-apiserver.yaml"
 ADD_PROXY = "s#^    image: .*#    env:\\n    - name: HTTPS_PROXY\\n      value: http://127.0.0.1:3128\\n&#"
 HAPROXY_CONFIG = "/etc/haproxy/haproxy.cfg"
@@ -181,34 +180,9 @@ UNSEEN: tuple[Fault, ...] = (
     Fault(
         "an etcd member has another member's certificate",
         on("cp3", WRONG_PEER),
-        ("", "peer.crt"),
+        ("certificates", "etcd-peer: is not valid for"),
         on("cp3", RIGHT_PEER),
         seconds=30,
         report="etcd-io/etcd#15949",
-    ),
-)
-SPARES: tuple[Fault, ...] = (
-    # The kubelet's clusterDNS on w1 is not the address of the Service kube-dns, so new pods resolve nothing.
-    Fault(
-        "a kubelet hands out the wrong DNS server",
-        on("w1", rewrite(KUBELET_CONFIG, "/^clusterDNS:/{n;s/- .*/- 127.0.0.10/}") + f" && {RESTART_KUBELET}"),
-        ("", "clusterDNS"),
-        on("w1", restore(KUBELET_CONFIG, "127.0.0.10", RESTART_KUBELET)),
-        seconds=10,
-        report="kubernetes/release#188",
-    ),
-    # A leftover process holds etcd's peer port on cp3, so etcd exits at startup.
-    Fault(
-        "etcd's peer port is taken",
-        on(
-            "cp3",
-            f"systemctl stop kubelet && {kill('etcd')} && sleep 2 && systemd-run --collect --unit=leftover python3 -c "
-            """'import signal, socket; s = socket.create_server(("", 2380)); signal.pause()'; """
-            "sleep 1; systemctl start kubelet",
-        ),
-        ("", "address already in use"),
-        on("cp3", "systemctl stop leftover || true; systemctl restart kubelet"),
-        seconds=30,
-        report="rancher/rke2#3387",
     ),
 )

@@ -9,12 +9,16 @@ expired once its CA has expired, and renewing it does not help.
 
 from __future__ import annotations
 
+import json
+import shlex
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
+from ..common.addresses import is_address
 from ..common.next_steps import OR, Manual, NextStep, Playbook, Shell
+from ..common.paths import REPLACED
 from ..common.report_rows import Row, names
 from ..common.times import parse_time
 from .certificate import ABSENT, NO, NO_CERTIFICATE, OTHER, PRESENT, SILENT, CertificateStatus
@@ -202,6 +206,21 @@ def _signer(certificate: CertificateStatus) -> Iterator[Problem]:
         yield FAIL, f"{path} trusts a different CA than {certificate.signer}", step
 
 
+def _reissue(certificate: CertificateStatus, address: str) -> NextStep:
+    """Without a configuration, kubeadm would guess the address, and ask the internet for a version."""
+    version = {"apiVersion": "kubeadm.k8s.io/v1beta4"}
+    node = {"nodeRegistration": {"name": certificate.host}, "localAPIEndpoint": {"advertiseAddress": address}}
+    cluster = {**version, "kind": "ClusterConfiguration", "kubernetesVersion": "%s"}
+    config = "\\n---\\n".join(map(json.dumps, ({**version, "kind": "InitConfiguration", **node}, cluster)))
+    pair = shlex.join([certificate.path, f"{certificate.path.removesuffix('.crt')}.key"])
+    command = (
+        f"mkdir -pm 700 {REPLACED} && mv --backup=numbered {pair} {REPLACED} && printf {shlex.quote(config)}"
+        f' "$(kubeadm version -o short)" | kubeadm init phase certs {certificate.name} --config /dev/stdin'
+    )
+    purpose = f"If {certificate.host} has etcd's CA key, issue a new one there, without extra names: "
+    return NextStep(purpose, Shell(command, certificate.host))
+
+
 def _names(certificate: CertificateStatus) -> Iterator[Problem]:
     if certificate.lacks:
         path = certificate.path
@@ -216,6 +235,8 @@ def _names(certificate: CertificateStatus) -> Iterator[Problem]:
             step = NextStep(
                 RENEWAL[KUBEADM], ". It adds the VIP; first list any other name in kube_control_plane_cert_sans"
             )
+        elif addresses := [name for name in certificate.lacks if is_address(name)]:
+            step = _reissue(certificate, addresses[0]) if certificate.name.startswith("etcd-") else step
         yield FAIL, f"is not valid for {names(certificate.lacks)}", step
 
 

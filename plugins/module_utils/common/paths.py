@@ -41,6 +41,8 @@ AFTER_TASKS_DUE = "/var/lib/quorum-kubeadm-after-tasks"
 # nftables.service loads the user's rules at boot. The drop-in makes it load the collection's rules afterwards.
 NFTABLES_RULES = "/etc/quorum-kubeadm/firewall.nft"
 NFTABLES_DROP_IN = "/etc/systemd/system/nftables.service.d/quorum-kubeadm.conf"
+# A repair keeps the previous content of a file here.
+REPLACED = "/var/lib/quorum-kubeadm/replaced"
 # The copies of a backup, while it is restored.
 RESTORE_COPIES = "/var/lib/quorum-kubeadm/restore"
 # These are relative to etcd's data directory: the member's data, and the record of a restore.

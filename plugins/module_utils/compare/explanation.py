@@ -25,7 +25,7 @@ DIFFERENCES_SHOWN = 3
 UNKNOWN = "The cause is unknown"
 # These findings have a repair that does not depend on a guess.
 _CONCLUSIVE = re.compile(
-    r"is inactive|is missing$|does not exist$|scaled to 0|not in the cluster|Pressure|ServiceNotFound"
+    r"is inactive|is missing$|does not exist$|scaled to 0|not in the cluster|Pressure|ServiceNotFound|no permission"
 )
 _CONCLUSIVE_CHECKS = ("certificates", "files", "local proxy", "backends", "add-ons", "aggregated apis")
 _RESTART = re.compile(r"\brestart\b|systemctl start|delete the pod", re.IGNORECASE)

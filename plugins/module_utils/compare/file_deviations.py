@@ -12,7 +12,7 @@ from dataclasses import replace
 from itertools import zip_longest
 
 from ..common.next_steps import CONTROLLER, Manual, NextStep, Playbook, Shell
-from ..common.paths import KUBELET_CONF, STATIC_PODS
+from ..common.paths import KUBELET_CONF, REPLACED, STATIC_PODS
 from ..common.report_rows import names
 from ..drift import kubelet
 from ..drift.difference import Difference
@@ -38,7 +38,7 @@ def _deviation(host: ComparedHost, path: str, entry: ConfigFile, found: str, und
 
 def _restore(host: ComparedHost, path: str, component: str) -> NextStep:
     """repair_node stops no API server or etcd member that works, and rolling_restart needs them all to work."""
-    is_serving = host.is_healthy and component in (catalog.ETCD, catalog.API_SERVER)
+    is_serving = host.is_serving and component in (catalog.ETCD, catalog.API_SERVER)
     if is_serving and path.startswith(STATIC_PODS):
         return NextStep("Write the manifest again: ", Playbook("rolling_restart", nodes=host.name))
     return NextStep("Restore the file: ", Playbook("repair_node", nodes=host.name, repair_files=path))
@@ -60,7 +60,7 @@ def restart_dns(node: str) -> Shell:
 
 
 def _saved(command: str, path: str) -> str:
-    return f"mkdir -pm 700 {catalog.REPLACED} && {command} --backup=numbered {shlex.quote(path)} {catalog.REPLACED}"
+    return f"mkdir -pm 700 {REPLACED} && {command} --backup=numbered {shlex.quote(path)} {REPLACED}"
 
 
 def _extra(host: ComparedHost, path: str, entry: ConfigFile, found: str) -> Deviation:
@@ -128,7 +128,7 @@ def _edit_command(path: str, style: str, added: Sequence[str], missing: Sequence
             expressions.append(rf"s#^\(\s*\){pattern}\s*$#\1{replacement}#")
         else:
             appended.append(new)
-    copy = f"{catalog.REPLACED}/{posixpath.basename(path)}"
+    copy = f"{REPLACED}/{posixpath.basename(path)}"
     sed = shlex.join(["sed", *(word for expression in expressions for word in ("-e", expression)), copy])
     commands = [_saved("cp", path), f"{sed} >{shlex.quote(path)}"] if expressions else []
     if appended:

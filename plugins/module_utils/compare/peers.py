@@ -31,6 +31,8 @@ class ComparedHost:
     # The result of host_profile.read_profile.
     profile: Mapping[str, Any] = field(hash=False)
     is_healthy: bool = True
+    # Whether its API server and its etcd member pass their checks.
+    is_serving: bool = True
 
     @property
     def platform(self) -> tuple[str, ...]:

@@ -29,6 +29,7 @@ from ..host.config_catalog import (
     SCHEDULER,
 )
 from ..verify.causes import Result, has_failed_instance, hosts_of
+from ..verify.kubelet_api import OWN_SERVER
 
 
 @dataclass(frozen=True)
@@ -103,6 +104,8 @@ def dependencies_of(row: Result) -> Dependencies | None:
         return OF_COMPONENT[PROXY if PROXY in (first_word, row["subject"]) else POD_NETWORK]
     if row["check"] == "api" and "the VIP does not work" in row["found"]:
         return Dependencies(ENDPOINT, (API_SERVER,))
+    if row["check"] == "kubelet api" and row["found"].startswith(OWN_SERVER):
+        return Dependencies((API_SERVER, NETWORK), (RESOLVER,), (NETWORK,))
     return OF_CHECK.get(row["check"])
 
 

@@ -23,8 +23,6 @@ TEXT, FLAGS, KUBECONFIG, MANIFEST = "text", "flags", "kubeconfig", "manifest"
 PUBLIC_PEM, BINARY, OPAQUE = "public pem", "binary", "opaque"
 UNIT_FOLDERS = tuple(f"/{top}/systemd/{name}" for top in ("etc", "run") for name in ("system", "system.control"))
 FLANNEL_SUBNET = "/run/flannel/subnet.env"
-# A repair keeps the previous content of a file here.
-REPLACED = "/var/lib/quorum-kubeadm/replaced"
 
 
 @dataclass(frozen=True)

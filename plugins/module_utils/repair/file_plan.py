@@ -11,7 +11,7 @@ from typing import Any
 
 from ..common.findings import Finding, fatal
 from ..common.next_steps import NextStep, Playbook, Rerun
-from ..common.paths import STATIC_PODS
+from ..common.paths import REPLACED, STATIC_PODS
 from ..common.report_rows import counted, names
 from ..host import config_catalog as catalog
 from ..host.damaged_files import ENCRYPTION_KEYS
@@ -116,7 +116,7 @@ def plan_files(
     return OperationPlan(
         findings=sorted(findings),
         lines=[
-            f"Repair: {counted(len(machines), 'machine')}. The previous files are kept in {catalog.REPLACED}.",
+            f"Repair: {counted(len(machines), 'machine')}. The previous files are kept in {REPLACED}.",
             PlanTable(["HOST", "FILE", "REPAIR"], rows),
         ],
         groups={ROLL_GROUP: order.hosts, VERIFIED_GROUP: [*order.hosts, *essential]},

@@ -15,11 +15,11 @@ from typing import Any
 
 from ..common import paths, polling
 from ..common.next_steps import OWN_NAME, THEN_RERUN, NextStep, Playbook, SetVariable
+from ..common.paths import REPLACED
 from ..common.times import format_stamp
 from ..common.version import image_version
 from ..errors import KubeadmError, RefusedError
 from ..host.atomic_write import make_folders, write_file
-from ..host.config_catalog import REPLACED
 from ..host.host import Host
 from ..host.kubelet_files import read_kubelet_service
 from ..host.kubernetes import manifest_image, read_versions

@@ -67,6 +67,9 @@ def _check_files(hosts: Sequence[HostHealth], paths: tuple[str, ...]) -> Iterato
             finish = NextStep("If a rotation was interrupted, finish it: ", Playbook("rotate_encryption_key"))
             step = finish if files.ENCRYPTION_KEYS in paths else step
             row = replace(row, status="warn", found=f"{found}, but all hosts accept each other's keys", next_step=step)
+        elif differing == [paths[0]] and paths[0].endswith(".crt"):
+            # With the same key, this host's CA may be the newer one, which restore_cluster has reissued.
+            row = replace(row, status="warn", found=found, next_step=NextStep("Run ", Playbook("certificates")))
         yield row
 
 

@@ -65,7 +65,7 @@ PROXY_CLIENTS = ("api access", "kube-proxy", "proxy pods", *PODS)
 TOKEN_CLIENTS = ("kube-proxy", "proxy pods", "system pods", "coredns", "service", "dns", *NEW_PODS)
 ONLY_OUTSIDE, NO_API_SERVER = "only clients outside the cluster are affected", "no API server"
 # One that only expires soon breaks nothing yet.
-INVALID_CERTIFICATE = "expired|not valid before|is absent|is damaged|not signed"
+INVALID_CERTIFICATE = "expired|not valid before|etcd-\\w+: is not valid for|is absent|is damaged|not signed"
 
 LAYERS = (
     Layer("hosts", MACHINE),

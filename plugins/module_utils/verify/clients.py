@@ -53,9 +53,9 @@ class ApiClients:
         """Return the shared client for reads. It is not thread-safe."""
         return self.api
 
-    def new_client(self) -> KubeApi:
-        """Return a client for a parallel request to the current endpoint. Retries are left to the next round."""
-        return self._open([self.api.endpoint], 0)
+    def new_client(self, url: str = "") -> KubeApi:
+        """Return a client for a parallel request to this or the current endpoint. It does not retry."""
+        return self._open([url or self.api.endpoint], 0)
 
     def persistent_client(self) -> KubeApi:
         """Return a client that retries on all endpoints, for requests that must succeed."""

@@ -75,6 +75,8 @@ class ClusterChecks:
     turn: int = 0  # shifts the sample of nodes
     nodes: tuple[Node, ...] = ()
     has_addons: bool = False
+    # The URL of each API server that was ready in the last round.
+    ready_servers: Mapping[str, str] = field(default_factory=dict)
 
     def run_checks(self, elapsed: float) -> list[Row]:
         try:
@@ -115,6 +117,7 @@ class ClusterChecks:
             ready = {response.subject: response.url for response in responses if response.status == 200}
             versions = dict(zip(ready, pool.map(self.read_version, ready.values())))
             keys = dict(zip(ready, pool.map(self.read_token_keys, ready.values())))
+        self.ready_servers = ready
         rows = check_api_servers(responses, vip.result() if vip else None)
         rows += check_token_keys({name: served for name, served in keys.items() if served})
         return [*rows, *check_api_versions(versions, self.nodes, self.expected.version)]

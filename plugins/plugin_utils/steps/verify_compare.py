@@ -62,7 +62,15 @@ def read_hosts(scope: Result, layout: Result, hostvars: Result) -> list[Compared
     for name in scope["hosts"]:
         if profile := registered(hostvars, name, VERIFY_PROFILE).get("profile"):
             facts = parse_node_info(name, plain(result_of(untemplated(hostvars, name), LATEST_FACTS)["node"]))
-            hosts.append(ComparedHost(facts, tuple(layout["host_roles"][name]), profile, name not in scope["failing"]))
+            hosts.append(
+                ComparedHost(
+                    facts,
+                    tuple(layout["host_roles"][name]),
+                    profile,
+                    name not in scope["failing"],
+                    name not in scope["down"],
+                )
+            )
     return hosts
 
 

@@ -17,6 +17,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.symptoms im
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.causes import Result
 
+SERVERS = ("etcd process", "etcd", "kube-apiserver", "api")
+
 
 def comparison_scope(
     rows: Sequence[Result], roles: Mapping[str, Sequence[str]], *, with_warnings: bool
@@ -31,6 +33,7 @@ def comparison_scope(
     return {
         "hosts": hosts,
         "failing": failing,
+        "down": [row["subject"] for row in rows if row["status"] == "fail" and row["check"] in SERVERS],
         "nodes": [name for name in hosts if {CONTROL_PLANE, WORKER}.intersection(roles[name])],
         "control_plane": next(iter(planes), ""),
         "namespaces": sorted({addon_namespace(row) for row in symptoms} - {""}),

@@ -10,11 +10,11 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, Shell, read_step
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import REPLACED
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.host_filters import parse_iptables
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.rules import Chain
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_catalog import REPLACED
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.files import copy_files, restore_files
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.comparison_scope import comparison_scope
 from tests.unit.compared_cluster import NUMBERS, RUNTIME_CONFIG, Cluster, failure
@@ -175,7 +175,7 @@ def test_tuning_and_a_vpn_are_listed_but_not_blamed(cluster: Cluster) -> None:
 def test_the_same_edit_on_several_hosts_is_one_row_and_one_run(cluster: Cluster) -> None:
     for name in ("w1", "w2"):
         cluster.nodes[name].edit(CONFIG, "overlayfs", "btrfs")
-    first, second = cluster.explain(failure("nodes", "w1"), NOT_READY)
+    first, second = cluster.explain(failure("nodes", "w1", "not Ready"), NOT_READY)
     assert read_step(first).actions == (Playbook("repair_node", nodes="w1,w2", repair_files=CONFIG),)
     assert second["blocked_by"] == "nodes (w1)"
 

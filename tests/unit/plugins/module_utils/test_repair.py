@@ -19,8 +19,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import light
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import merge
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.light_repair import LightRepair
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import REPLACED
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, RefusedError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_catalog import REPLACED
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.pod_addresses import leaked_reservations

@@ -62,6 +62,11 @@ def test_encryption_keys(marks: tuple[str, ...], status: str, step: str) -> None
     assert step in row.next_step
 
 
+def test_a_reissued_ca_is_not_overwritten() -> None:
+    (row,) = rows(reports("/etc/kubernetes/pki/ca.crt", "a", "a", "b"))
+    assert alternatives_of(row.next_step) == ((Playbook("certificates"),),)
+
+
 def test_versions_and_loaded_keys() -> None:
     nodes = reports(KEY, "a", "a", "a")
     nodes["cp2"] = merge(nodes["cp2"], {"kubernetes": {"manifests": {"kube-scheduler": "scheduler:v1.35.1"}}})

@@ -16,7 +16,7 @@ OK = Response(200, "OK", b"ok", {})
 
 def probe(*responses: Response) -> tuple[KubeletProbe, FakeApi]:
     api = FakeApi({}).on("GET */w1/proxy/*", OK).on("GET */w2/proxy/*", *responses)
-    return KubeletProbe(lambda: api), api
+    return KubeletProbe(lambda _url: api), api
 
 
 @pytest.mark.parametrize(
@@ -38,3 +38,16 @@ def test_a_kubelet_that_cannot_be_reached_is_asked_again(error: bytes, step: str
 def test_a_user_who_may_not_use_the_proxy_gets_no_failure() -> None:
     kubelets, _api = probe(Response(403, "Forbidden", b"", {}))
     assert [row.status for row in kubelets.rows(["w2"])] == ["ok"]
+
+
+def test_a_kubelet_that_denies_the_api_server_is_a_failure() -> None:
+    kubelets, _api = probe(Response(403, "Forbidden", b"Forbidden (user=kube-apiserver-kubelet-client, verb=get)", {}))
+    (row,) = kubelets.rows(["w1", "w2"])
+    assert (row.subject, row.status) == ("w2", "fail")
+    assert "create clusterrolebinding kubeadm:apiserver-kubelet-client" in row.next_step
+
+
+def test_one_api_server_that_reaches_no_kubelet_is_the_subject() -> None:
+    apis = {"a": FakeApi().on("GET *", OK), "b": FakeApi().on("GET *", Response(503, "", b"proxyconnect tcp", {}))}
+    (row,) = KubeletProbe(apis.__getitem__, lambda: {"cp1": "a", "cp2": "b"}).rows(["w1", "w2"])
+    assert (row.subject, row.evidence) == ("cp2", ("proxyconnect tcp",))
