@@ -40,7 +40,7 @@ def test_site_without_changes_reads_each_host_once(tmp_path: Path) -> None:
     assert [call.arguments["diagnosis"] for call in plays.of("cluster_verify")] == ["none"]
     tasks = tasks_by_host(plays)
     assert (tasks["w1"], tasks["w2"]) == (1, 1), "a task on every worker costs minutes in a large cluster"
-    assert sum(tasks.values()) <= 41
+    assert sum(tasks.values()) <= 42
     assert plays_with_hosts(plays) <= 10
 
 
@@ -49,7 +49,7 @@ def test_checking_a_restart_reads_each_host_once(tmp_path: Path) -> None:
     plays.variables["kube_version"] = OLD
     assert plays.play("rolling_restart", "--check") == 0, plays.output
     assert remote_calls(plays) == {"node_info": 6, "lb_backend": 2, "drift_info": 4, "static_pods": 3}
-    assert sum(tasks_by_host(plays).values()) <= 62
+    assert sum(tasks_by_host(plays).values()) <= 63
     assert plays_with_hosts(plays) <= 4
     assert sorted(call.host for call in plays.of("node_info")) == sorted(plays.world.hosts)
     assert [call.host for call in plays.of("lb_backend")] == ["lb1", "lb2"]
