@@ -72,7 +72,7 @@ def restart(site: Site) -> str:
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     site.minutes = operations.MINUTES
-    steps = [
+    steps: numbered_steps.Steps = [
         ("a cluster is installed", partial(install, site)),
         ("`verify` passes, and warns only about the full, cordoned and extra nodes", partial(verify, site)),
         ("`rolling_restart` restarts an API server and the kubelets of cp1 and w2", partial(restart, site)),
