@@ -60,7 +60,7 @@ class Comparison:
         self.onsets |= result["onsets"]
 
     def suspects(self, symptom: Symptom) -> list[Deviation]:
-        """What a failing host has in common with one that works is not why it fails."""
+        """A difference that a healthy host shares cannot be the cause."""
         working = {host.name for host in self.hosts if host.is_healthy} if symptom.hosts else set()
         harmless = {(entry.place, entry.found) for entry in self.deviations if entry.host in working}
         return [

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What differs from a reference, and what has changed recently. Pure."""
+"""Differences from a reference, and recent changes. Pure."""
 
 from __future__ import annotations
 

@@ -103,6 +103,6 @@ def _edit(change: FileChange, style: str) -> dict[str, Any]:
 
 
 def read_edits(written: WrittenState) -> dict[str, dict[str, Any]]:
-    """What a playbook wrote into each file that now differs."""
+    """The content that a playbook wrote, for each file that now differs."""
     entries = {path: catalog.entry_of(path) for path in written.changes}
     return {path: _edit(written.changes[path], entry.style) for path, entry in entries.items() if entry}

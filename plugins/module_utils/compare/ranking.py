@@ -31,8 +31,12 @@ class WeighedDeviation:
     is_quoted: bool
 
 
+def _is_local(host: str, symptom: Symptom) -> bool:
+    return not host or not symptom.hosts or host in symptom.hosts
+
+
 def _closeness(host: str, component: str, symptom: Symptom) -> int:
-    dependencies, is_local = symptom.dependencies, not host or not symptom.hosts or host in symptom.hosts
+    dependencies, is_local = symptom.dependencies, _is_local(host, symptom)
     if is_local and component in dependencies.direct:
         return DIRECT
     return INDIRECT if component in dependencies.remote or (is_local and component in dependencies.indirect) else 0
@@ -84,7 +88,7 @@ def recent_changes(changes: Iterable[RecentChange], symptom: Symptom, onset: flo
     """Those that are closest to the start of the failure. A reboot or a package can affect any component."""
 
     def is_relevant(change: RecentChange) -> bool:
-        is_local = not change.host or not symptom.hosts or change.host in symptom.hosts
+        is_local = _is_local(change.host, symptom)
         return is_local and (change.component == MACHINE or bool(_closeness(change.host, change.component, symptom)))
 
     recent = [change for change in changes if is_recent(change.age, onset) and is_relevant(change)]
