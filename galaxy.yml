@@ -67,7 +67,4 @@ build_ignore:
   - lab/vm-files
   - tests/[!f]*
   - tests/*.py
-  - tests/faults/*.py
-  - tests/faults/*.sh
-  - tests/faults/*.yml
-  - tests/faults/results
+  - tests/faults/[!FR]*

@@ -13,7 +13,7 @@ from bench.store import Results
 from lab.debian import SUITES
 from lab.settings import Settings
 from tests.e2e.support import Site
-from tests.faults.sources import MACHINES, SourceCampaign
+from tests.faults.install.sources import MACHINES, SourceCampaign
 
 ORDER = ("bundle", "public", "mirror")
 

@@ -15,7 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catal
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import configure_addons
 from tests.consistency.repo import ROOT
 from tests.consistency.rules import rule
-from tests.faults.untested_addons import INPUTS, entry, with_requirements
+from tests.faults.addons.untested_addons import INPUTS, entry, with_requirements
 
 UNTESTED = [name for name in catalog.known_names() if catalog.load(name).untested]
 

@@ -22,7 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catal
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import configure_addons
 from lab.addons import ALL
 from tests.consistency.repo import ROOT
-from tests.faults import addons_example
+from tests.faults.addons import addons_example
 
 DOCS = ROOT / "docs"
 CERTIFICATE = "-----BEGIN CERTIFICATE-----\n...\n-----END CERTIFICATE-----"

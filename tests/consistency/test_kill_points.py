@@ -11,7 +11,7 @@ from typing import Any
 from tests.consistency.repo import ROOT, load, playbook_files
 from tests.consistency.rules import rule
 
-CAMPAIGNS = sorted((ROOT / "tests" / "faults").glob("*.py"))
+CAMPAIGNS = sorted((ROOT / "tests" / "faults").rglob("*.py"))
 LABS = sorted((ROOT / "tests" / "integration").glob("test_*.py"))
 
 

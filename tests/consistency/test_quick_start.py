@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from tests import page_commands, quick_start
-from tests.faults.first_use_lab import INVENTORY, KUBECONFIG, USER
+from tests.faults.first_use.first_use_lab import INVENTORY, KUBECONFIG, USER
 
 NAMES = ("a.lab.test", "b.lab.test", "c.lab.test")
 

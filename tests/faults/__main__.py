@@ -25,8 +25,8 @@ from lab.errors import LabError
 from lab.podman import containers
 from lab.shell import say
 from tests.e2e.support import Site
-from tests.faults import (
-    addons,
+from tests.faults.addons import addons, metrics_server, untested_addons
+from tests.faults.adoption import (
     adoption,
     adoption_cluster,
     adoption_external,
@@ -34,63 +34,29 @@ from tests.faults import (
     adoption_ha_cluster,
     adoption_keepalived,
     adoption_kubespray,
-    alerts,
-    anywhere,
-    awkward,
-    colocated,
-    conformance,
-    diagnosis,
-    drills,
-    endpoint,
-    etcd_truth,
-    external_etcd,
-    first_use,
-    incidents,
-    lifecycle,
-    local_proxies,
-    local_proxies_move,
-    losses,
-    metrics_server,
-    model,
-    move,
-    networks,
-    operations,
-    ordinary,
-    ordinary_cases,
-    own_ca,
-    own_kernel,
-    pairs,
-    partition,
-    power_cuts,
-    previews,
-    queries,
-    recover_other,
-    recovery_paths,
-    released,
-    renewal,
-    report,
-    reset,
-    reset_keys,
-    restore,
-    rotate_ca,
-    rotate_key,
-    secret_search,
-    snapshot_flips,
-    soak,
-    supplied,
-    supplied_cluster,
-    untested_addons,
-    upgrades,
-    vm,
-    worker,
-    zones,
 )
-from tests.faults.cases import FaultCase
-from tests.faults.interrupted import POINTS, try_point
-from tests.faults.quorum_lost import QuorumLossCampaign
-from tests.faults.sources import SourceCampaign
-from tests.faults.storing import store
-from tests.faults.vm_cluster import VmCluster
+from tests.faults.diagnosis import awkward, diagnosis, incidents
+from tests.faults.etcd import etcd_truth, external_etcd, snapshot_flips
+from tests.faults.first_use import first_use
+from tests.faults.install import colocated, conformance, ordinary, ordinary_cases, reset
+from tests.faults.install.sources import SourceCampaign
+from tests.faults.monitoring import alerts, drills, queries
+from tests.faults.networking import endpoint, local_proxies, local_proxies_move, networks
+from tests.faults.nodes import losses, move, partition, worker, zones
+from tests.faults.operations import operations
+from tests.faults.recovery import recover_other, recovery_paths, restore
+from tests.faults.recovery.quorum_lost import QuorumLossCampaign
+from tests.faults.reports import report
+from tests.faults.reports.storing import store
+from tests.faults.runs import anywhere, pairs
+from tests.faults.runs.interrupted import POINTS, try_point
+from tests.faults.security import own_ca, renewal, reset_keys, rotate_ca, rotate_key, secret_search
+from tests.faults.simulation import model, soak
+from tests.faults.supplied import supplied, supplied_cluster
+from tests.faults.support.cases import FaultCase
+from tests.faults.upgrade import lifecycle, previews, released, upgrades
+from tests.faults.vms import own_kernel, power_cuts, vm
+from tests.faults.vms.vm_cluster import VmCluster
 
 if TYPE_CHECKING:
     from _typeshed import DataclassInstance

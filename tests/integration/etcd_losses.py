@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import time
 
-from tests.faults.etcd_writer import EtcdWriter
+from tests.faults.etcd.etcd_writer import EtcdWriter
 from tests.integration.etcd_cluster import EtcdCluster, eventually
 from tests.integration.servers import client_context
 

@@ -19,7 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.wal import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot import isolated_etcd as etcd_alone
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.etcdutl import SnapshotTools
 from lab.releases import release
-from tests.faults.etcd_writer import EtcdWriter
+from tests.faults.etcd.etcd_writer import EtcdWriter
 from tests.integration.etcd_cluster import EtcdCluster, Make, eventually
 from tests.integration.etcd_losses import lose_majority
 from tests.integration.servers import VERSION, program

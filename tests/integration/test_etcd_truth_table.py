@@ -16,9 +16,9 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.client import to_base64
-from tests.faults import etcd_truth
-from tests.faults.etcd_writer import EtcdWriter
-from tests.faults.member_faults import breakable
+from tests.faults.etcd import etcd_truth
+from tests.faults.etcd.etcd_writer import EtcdWriter
+from tests.faults.etcd.member_faults import breakable
 from tests.integration.etcd_cluster import EtcdCluster, Make, eventually
 from tests.integration.servers import client_context
 

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from tests.faults.etcd_writer import EtcdWriter
+from tests.faults.etcd.etcd_writer import EtcdWriter
 from tests.integration.etcd_cluster import Make
 from tests.integration.etcd_losses import lose_majority
 from tests.integration.survivor import Survivor, needs_namespaces

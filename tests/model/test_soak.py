@@ -9,9 +9,9 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger import AcknowledgedWrite
 from lab.errors import LabError
-from tests.faults.soak_backups import Discarded, lost_writes
-from tests.faults.soak_rounds import Round, RunResult
-from tests.faults.soak_tracker import Facts, Tracker, facts_of
+from tests.faults.simulation.soak_backups import Discarded, lost_writes
+from tests.faults.simulation.soak_rounds import Round, RunResult
+from tests.faults.simulation.soak_tracker import Facts, Tracker, facts_of
 from tests.model.actions import Action, Destroy, Play, PowerOff
 from tests.model.observation import observe
 from tests.model.rules import OPERATIONS

@@ -16,8 +16,17 @@ import pytest
 from lab import settings
 from lab.errors import LabError
 from tests.e2e.support import Run, Site
-from tests.faults import alerts, report_alerts
-from tests.faults.alert_faults import CLOCK, FAULTS, HOST_LOAD, WATCHDOG, WITH_ADDONS, WITH_PROXIES, AlertFault
+from tests.faults.monitoring import alerts
+from tests.faults.monitoring.alert_faults import (
+    CLOCK,
+    FAULTS,
+    HOST_LOAD,
+    WATCHDOG,
+    WITH_ADDONS,
+    WITH_PROXIES,
+    AlertFault,
+)
+from tests.faults.reports import report_alerts
 from tests.monitoring.rules import ALERTS
 
 SCRIPTS = {

@@ -19,8 +19,8 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
-from tests.faults.anywhere import PLANS, UndisturbedRun, draw_point, last_task, undisturbed, walls
-from tests.faults.final_state import (
+from tests.faults.runs.anywhere import PLANS, UndisturbedRun, draw_point, last_task, undisturbed, walls
+from tests.faults.runs.final_state import (
     API_SERVER,
     CA,
     ETCD_CA,

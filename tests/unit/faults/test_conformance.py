@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from tests.faults.conformance_specs import (
+from tests.faults.install.conformance_specs import (
     ALONE,
     FAILED,
     NOT_RUN,
@@ -20,7 +20,7 @@ from tests.faults.conformance_specs import (
     read,
     read_printed,
 )
-from tests.faults.report_conformance import conformance
+from tests.faults.reports.report_conformance import conformance
 
 DNS = "[sig-network] DNS should provide DNS for services [Conformance]"
 PODS = "[sig-node] Pods should be updated (twice) [Conformance]"

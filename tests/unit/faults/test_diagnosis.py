@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.causes import LAYERS
-from tests.faults.diagnosis import MACHINES, misdiagnosis
-from tests.faults.diagnosis_faults import FAULTS, HUNG_RUNTIME, NO_FORWARDING
+from tests.faults.diagnosis.diagnosis import MACHINES, misdiagnosis
+from tests.faults.diagnosis.diagnosis_faults import FAULTS, HUNG_RUNTIME, NO_FORWARDING
 
 KERNEL = {"check": "kernel", "subject": "w1", "status": "fail", "found": "net.ipv4.ip_forward is 0"}
 DAEMON = {"check": "daemons", "subject": "w2", "status": "fail", "found": "containerd is suspended"}

@@ -12,8 +12,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import 
     check_removal,
     check_restart,
 )
-from tests.faults.etcd_truth import CLUSTERS, allowed, chosen
-from tests.faults.member_faults import FAULTS
+from tests.faults.etcd.etcd_truth import CLUSTERS, allowed, chosen
+from tests.faults.etcd.member_faults import FAULTS
 
 SAFETY = {
     "restart a healthy member": ([(3, 0), (4, 0), (5, 0), (5, 1), (7, 2)], [(1, 0), (2, 0), (3, 1), (4, 1), (5, 2)]),

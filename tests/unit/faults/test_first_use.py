@@ -12,7 +12,8 @@ import pytest
 
 from tests import page_commands
 from tests.e2e.support import Run
-from tests.faults import first_use, first_use_controller, first_use_lab, numbered_steps
+from tests.faults.first_use import first_use, first_use_controller, first_use_lab
+from tests.faults.support import numbered_steps
 
 PAGE = """\
 # Title

@@ -14,7 +14,8 @@ import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.proxy_update import missed_proxies
 from tests.e2e.support import Run
-from tests.faults import local_proxies, local_proxies_move, numbered_steps, proxy_lab
+from tests.faults.networking import local_proxies, local_proxies_move, proxy_lab
+from tests.faults.support import numbered_steps
 
 # From HAProxy 3.0, with fewer columns.
 SERVERS = """1

@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger import AcknowledgedWrite
-from tests.faults.losses import gap_within
-from tests.faults.quorum_lost import compare_writes
+from tests.faults.nodes.losses import gap_within
+from tests.faults.recovery.quorum_lost import compare_writes
 
 
 def probe(kind: str, end: float, outcome: str = "ok") -> dict[str, object]:

@@ -15,9 +15,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.setting
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.upgrade import plan_network_upgrade
 from lab import cilium
 from lab.settings import DUAL, IPV6
-from tests.faults.network_cluster import NetworkCluster, missing_families, missing_features, urls
-from tests.faults.networks import CILIUM_BEFORE, COURSES, LIVES
-from tests.faults.report import render
+from tests.faults.networking.network_cluster import NetworkCluster, missing_families, missing_features, urls
+from tests.faults.networking.networks import CILIUM_BEFORE, COURSES, LIVES
+from tests.faults.reports.report import render
 from tests.unit.faults.test_report import results
 
 

@@ -11,9 +11,9 @@ import pytest
 
 from lab.delivered import BURDENS
 from tests.e2e.support import Run
-from tests.faults import ordinary
-from tests.faults.ordinary_cases import CASES, REFUSED, UNCHANGED, VERIFIED, OrdinaryCase
-from tests.faults.report import render
+from tests.faults.install import ordinary
+from tests.faults.install.ordinary_cases import CASES, REFUSED, UNCHANGED, VERIFIED, OrdinaryCase
+from tests.faults.reports.report import render
 from tests.unit.faults.test_report import results
 
 TEXT = 'fatal: [cp1]: FAILED! => {"msg": "Preflight found 1 reason(s)\\ncp1: it says \\"no\\". Next: Do it\\nend"}'

@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from tests.faults.pairs import LOSER, REFUSED, BackgroundRun, label, pair_problems
+from tests.faults.runs.pairs import LOSER, REFUSED, BackgroundRun, label, pair_problems
 
 PID = 4242
 SAYS = f"fatal: [lb1]: {REFUSED}\n  alice@here (process {PID}), playbook site.yml, since today"

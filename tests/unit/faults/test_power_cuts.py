@@ -19,10 +19,11 @@ import pytest
 from lab import settings
 from lab.errors import LabError
 from tests.e2e.support import Run, Site
-from tests.faults import cut_points, logged_run, numbered_steps, own_kernel, power_cuts
-from tests.faults.api_ledger import Ledger
-from tests.faults.cut_points import CutPoint, Operation, Trigger, draw
-from tests.faults.logged_run import Countdown, Tail
+from tests.faults.support import cut_points, logged_run, numbered_steps
+from tests.faults.support.cut_points import CutPoint, Operation, Trigger, draw
+from tests.faults.support.logged_run import Countdown, Tail
+from tests.faults.vms import own_kernel, power_cuts
+from tests.faults.vms.api_ledger import Ledger
 
 OPERATIONS = [value for value in vars(cut_points).values() if isinstance(value, Operation)]
 WINDOWS = [(operation, window) for operation in OPERATIONS for window in operation.windows]

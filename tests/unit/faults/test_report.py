@@ -11,11 +11,11 @@ import pytest
 from bench.document import sections_of
 from bench.store import Results, load
 from bench.tables import source_line
-from tests.faults import report, summary
 from tests.faults.__main__ import CAMPAIGNS, run
-from tests.faults.report import SECTIONS, TARGET, render
-from tests.faults.sources import imports, is_control_plane_image
-from tests.faults.storing import store
+from tests.faults.install.sources import imports, is_control_plane_image
+from tests.faults.reports import report, summary
+from tests.faults.reports.report import SECTIONS, TARGET, render
+from tests.faults.reports.storing import store
 
 MACHINE = {"cores": 2, "processor": "p", "memory_gib": 1.0, "system": "s", "kernel": "k"}
 

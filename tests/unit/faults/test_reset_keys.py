@@ -8,8 +8,8 @@ from __future__ import annotations
 import gzip
 from pathlib import Path
 
-from tests.faults import credential_scan
-from tests.faults.reset_keys import unlisted
+from tests.faults.security import credential_scan
+from tests.faults.security.reset_keys import unlisted
 
 KEY = b"-----BEGIN EC PRIVATE KEY-----\n" + b"A" * 64
 

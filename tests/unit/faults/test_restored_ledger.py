@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger import AcknowledgedWrite
-from tests.faults.restored_ledger import check_restored
+from tests.faults.recovery.restored_ledger import check_restored
 
 BUMP = 1000
 # One write per second. The snapshot starts at 4.5 and contains writes up to 6. The restore starts at 9, and the cluster

@@ -11,7 +11,7 @@ import pytest
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 
-from tests.faults.secret_scan import key_lines, kubeconfig_lines
+from tests.faults.security.secret_scan import key_lines, kubeconfig_lines
 
 Key = rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey
 

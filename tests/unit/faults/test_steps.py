@@ -11,7 +11,7 @@ import pytest
 
 from lab.errors import LabError
 from tests.e2e.support import Run
-from tests.faults.steps import problem_of, refused, run_steps
+from tests.faults.support.steps import problem_of, refused, run_steps
 
 
 def run(status: int = 0, text: str = "", changed: int = 0, ok: bool = True) -> Run:

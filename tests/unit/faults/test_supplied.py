@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from lab.addons import INVENTORY_FILE
-from tests.faults.supplied_cluster import CALICO, FLANNEL, selected_network
+from tests.faults.supplied.supplied_cluster import CALICO, FLANNEL, selected_network
 
 
 @pytest.mark.parametrize(("variables", "network"), [({"kube_cni": "calico"}, CALICO), ({"kube_addons": []}, FLANNEL)])

@@ -8,7 +8,7 @@ from __future__ import annotations
 import ipaddress
 from typing import Any
 
-from tests.faults.worker import ADDITIONAL, more_workers
+from tests.faults.nodes.worker import ADDITIONAL, more_workers
 
 
 def test_additional_workers_have_their_own_documentation_addresses() -> None:

@@ -13,8 +13,8 @@ import yaml
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_plan import Budget, Pod
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.manifest import flatten, refuse_duplicates
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION, component
-from tests.faults.addons_apps import EXAMPLE as ADDON_EXAMPLE
-from tests.faults.zones import EXAMPLES, FOLDER, PlacedPod, placed, spread_problem
+from tests.faults.addons.addons_apps import EXAMPLE as ADDON_EXAMPLE
+from tests.faults.nodes.zones import EXAMPLES, FOLDER, PlacedPod, placed, spread_problem
 
 ZONE, HOST = "topology.kubernetes.io/zone", "kubernetes.io/hostname"
 # The fields and values that the API accepts in all supported versions.

@@ -1,0 +1,1 @@
+"""The add-ons that the lab builds, or validates without images."""

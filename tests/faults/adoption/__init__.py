@@ -1,0 +1,1 @@
+"""Adoption of clusters that other tools built."""

@@ -1,0 +1,1 @@
+"""What verify reports about broken clusters, and about awkward but healthy ones."""

@@ -1,0 +1,1 @@
+"""etcd: the quorum checks, damaged snapshots and dedicated machines."""

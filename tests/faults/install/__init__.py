@@ -1,0 +1,1 @@
+"""Installation: software sources, layouts, common setups, conformance and reset."""

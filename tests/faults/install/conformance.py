@@ -1,0 +1,188 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs the Kubernetes conformance suite on clusters installed by `site` and on clusters upgraded by `upgrade`."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import tempfile
+import time
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import yaml
+
+from lab import conformance, nodes, publishing
+from lab.conformance import PROGRAM, Suite
+from lab.errors import LabError
+from lab.podman import containers, inside
+from lab.shell import parallel, say
+from tests.e2e.support import Run, Site
+from tests.e2e.upgrading import GENTLY
+from tests.faults.install.conformance_specs import (
+    FAILED,
+    NOT_RUN,
+    PASSED,
+    SpecResult,
+    again,
+    choose,
+    count,
+    left_out,
+    listing,
+    pattern,
+    read,
+    read_printed,
+)
+from tests.faults.support.cases import LOGS, save_output, save_text
+from tests.faults.support.steps import problem_of
+from tests.faults.upgrade import upgrades
+from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
+
+# Some tests need two nodes that accept any pod.
+WORKERS = ("w1", "w2")
+STACKED = ("lb1", "cp1", "cp2", "cp3", *WORKERS)
+EXTERNAL = (*STACKED, "etcd1", "etcd2", "etcd3")
+# Some pods have a limit above one CPU, and the kernel rejects a limit higher than the machine's.
+CPUS = 2.0
+# The tests spend more time waiting for the cluster than computing.
+TESTS_PER_PROCESSOR = 2
+MINUTES = 240
+# If more tests than this fail, running them in parallel is not the cause.
+MOST_AGAIN = 50
+IMPORT = "for archive in {}/*.tar; do ctr --namespace k8s.io images import --local $archive; done"
+
+
+@dataclass(frozen=True)
+class ConformanceCluster:
+    name: str
+    machines: tuple[str, ...]
+    # The playbooks that upgrade the cluster from the previous version.
+    upgrades: tuple[str, ...] = ()
+
+
+CLUSTERS = (
+    ConformanceCluster("stacked etcd, `site`", STACKED),
+    # Uses the same machines as the `upgrade` campaign, so that a cluster kept by it can be tested.
+    ConformanceCluster("stacked etcd, `upgrade`", upgrades.MACHINES, ("upgrade",)),
+    ConformanceCluster("external etcd, `site`", EXTERNAL),
+    ConformanceCluster("external etcd, `upgrade_etcd` and `upgrade`", EXTERNAL, ("upgrade_etcd", "upgrade")),
+)
+
+
+@dataclass(frozen=True)
+class ConformanceRun:
+    """The suite's result on one cluster. `others` lists the tests that did not pass outright."""
+
+    number: int
+    cluster: str
+    seconds: float = 0.0
+    passed: int = 0
+    others: list[SpecResult] = field(default_factory=list)
+    problem: str = ""
+
+
+class ConformanceCampaign:
+    """The conformance campaign.
+
+    only: the numbers of the clusters to test; empty means all.
+    focus: a regular expression that selects tests by name.
+    keep: reuse the cluster kept by an earlier run, if it has the same machines as the first cluster.
+    """
+
+    def __init__(self, site: Site, only: Collection[int] = (), focus: str = "", *, keep: bool = False) -> None:
+        self.site = site
+        self.only = only
+        self.focus = focus
+        self.keep = keep
+
+    def runs(self) -> Iterator[ConformanceRun]:
+        suite = conformance.build(self.site.settings.cache, KUBE_VERSION)
+        known = [str(test["codename"]) for test in yaml.safe_load(suite.print("--list-conformance-tests"))]
+        names = choose(known, self.focus)
+        if not names:
+            raise LabError(f"No conformance test has a name that matches {self.focus!r}.")
+        for number, cluster in enumerate(CLUSTERS, 1):
+            if not self.only or number in self.only:
+                yield self.run(number, cluster, suite, names)
+
+    def run(self, number: int, cluster: ConformanceCluster, suite: Suite, names: Sequence[str]) -> ConformanceRun:
+        if problem := self.build(number, cluster):
+            return ConformanceRun(number, cluster.name, problem=problem)
+        self.prepare(suite)
+        omitted = left_out(names)
+        wanted = sorted(set(names) - {one.name for one in omitted})
+        began = time.monotonic()
+        ran = self.test(suite, wanted, f"conformance-{number}") if wanted else []
+        failed = [one.name for one in ran if one.ending == FAILED and one.name in names and one.message != NOT_RUN]
+        if 0 < len(failed) <= MOST_AGAIN:
+            # Two CPUs may be too slow to run several tests at once, which is not the cluster's fault.
+            ran = again(ran, self.test(suite, failed, f"conformance-{number}-again", processes=1))
+        seconds, results = time.monotonic() - began, [*ran, *omitted]
+        save_text(f"conformance-{number}-tests", text := listing(results))
+        counts = count(results)
+        say(f"{text}\n{cluster.name}: {', '.join(f'{many} {ending}' for ending, many in counts.items())}")
+        others = [one for one in results if one.ending != PASSED]
+        problem = f"{counts[FAILED]} failed" if counts[FAILED] else ""
+        return ConformanceRun(number, cluster.name, round(seconds), counts[PASSED], others, problem)
+
+    def build(self, number: int, cluster: ConformanceCluster) -> str:
+        """Install and upgrade the cluster. Returns the problem, or ""."""
+        self.site.cluster.names = list(cluster.machines)
+        kept, self.keep = self.keep, False
+        if kept and set(containers(self.site.settings)) == set(cluster.machines):
+            nodes.limit_cpus(self.site.settings, cluster.machines)
+            return ""
+        self.site.cluster.recreate()
+        self.site.version = KUBE_VERSION_BEFORE if cluster.upgrades else KUBE_VERSION
+        if problem := problem_of(self.play("site", number)):
+            return f"site: {problem}"
+        self.site.version = KUBE_VERSION
+        for name in cluster.upgrades:
+            if problem := self.play(f"playbooks/{name}", number, *GENTLY).problem():
+                return f"{name}: {problem}"
+        return ""
+
+    def play(self, playbook: str, number: int, *arguments: str) -> Run:
+        run = self.site.play(f"{playbook}.yml", *arguments)
+        save_output(f"conformance-{number}-{Path(playbook).name}", run)
+        return run
+
+    def prepare(self, suite: Suite) -> None:
+        """Load the images onto the workers. Missing images are never pulled from outside the lab."""
+        script = f"set -e; {IMPORT.format(f'{nodes.BUNDLES}/{suite.images.name}')}"
+        parallel(lambda name: inside(self.site.settings, name, script, timeout=900), WORKERS)
+        publishing.fence(self.site.settings, self.site.cluster.names)
+
+    def test(self, suite: Suite, names: Sequence[str], log: str, processes: int = 0) -> list[SpecResult]:
+        """Run the tests. `processes` is the parallelism, by default as much as this machine can handle."""
+        processes = processes or TESTS_PER_PROCESSOR * len(os.sched_getaffinity(0))
+        kubectl = self.site.settings.cache / "bundles" / KUBE_VERSION / "bin" / "kubectl"
+        with tempfile.TemporaryDirectory(dir=self.site.work) as folder:
+            # ginkgo stops at its own timeout and still writes its report.
+            argv: list[str | Path] = [
+                "timeout",
+                "--kill-after=60",
+                f"{MINUTES + 10}m",
+                suite.programs / "ginkgo",
+                f"--procs={processes}",
+            ]
+            argv += [f"--timeout={MINUTES}m", "--no-color", "-v", *(f"--focus={pattern(name)}" for name in names)]
+            argv += [suite.programs / PROGRAM, "--", f"--kubeconfig={self.site.cluster.kubeconfig}"]
+            argv += [f"--kubectl-path={kubectl}", "--provider=skeleton", "--disable-log-dump"]
+            argv += [f"--report-dir={folder}", f"--e2e-output-dir={folder}"]
+            LOGS.mkdir(parents=True, exist_ok=True)
+            path = LOGS / f"{log}.log"
+            say(f"{len(names)} tests, {processes} at a time; the suite writes to {path}")
+            with path.open("w", encoding="utf-8") as output:
+                # kubectl caches API discovery in the home directory.
+                subprocess.run(
+                    argv, cwd=folder, env={**os.environ, "HOME": folder}, stdin=subprocess.DEVNULL, stdout=output,
+                    stderr=subprocess.STDOUT, check=False,
+                )  # fmt: skip
+            report = Path(folder, "junit_01.xml")
+            if not report.exists():
+                return read_printed(path.read_text(encoding="utf-8", errors="replace"), names)
+            return read(report.read_text(encoding="utf-8"), names)

@@ -1,0 +1,1 @@
+"""Alerts, dashboard queries and drills."""

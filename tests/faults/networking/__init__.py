@@ -1,0 +1,1 @@
+"""Pod networks, the API endpoint and local proxies."""

@@ -1,0 +1,1 @@
+"""Nodes that are lost, replaced, removed, moved or partitioned."""

@@ -1,0 +1,139 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Repeatedly remove a worker and add a fresh one in its place, then do the same with a much larger inventory."""
+
+from __future__ import annotations
+
+import json
+import resource
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from lab import nodes
+from lab.errors import LabError
+from lab.releases import release
+from tests.e2e.support import Run, Site
+from tests.e2e.workload import NAME, manifests
+from tests.faults.support.cases import save_output
+from tests.faults.support.steps import problem_of
+from tests.lanes import KUBE_VERSION
+
+MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
+# No limit, as in `make bench`, because no control plane starts here and slows down the others.
+CPUS = 0.0
+WORKER = "w2"
+ROUNDS, WIDE_ROUNDS, ADDITIONAL = 5, 2, 500
+# Large enough for a /24 for each worker.
+PODS = ("-e", "kube_pod_cidr=10.64.0.0/14")
+# Addresses reserved for documentation; the runs do not connect to these hosts.
+NETWORKS = ("192.0.2", "198.51.100", "203.0.113")
+EACH = 250
+ADD, REMOVE = "playbooks/add_nodes.yml", "playbooks/remove_node.yml"
+
+
+@dataclass(frozen=True)
+class WorkerRun:
+    """One run. `names` counts inventory hosts, `controller` its CPU seconds, and `calls` the remote calls per host."""
+
+    what: str
+    names: int
+    seconds: float
+    controller: float
+    calls: dict[str, int] = field(default_factory=dict)
+    problem: str = ""
+
+
+def more_workers(children: dict[str, Any]) -> None:
+    """Add many nonexistent workers to the inventory."""
+    hosts = children["kube_node"]["hosts"]
+    for number in range(ADDITIONAL):
+        address = f"{NETWORKS[number // EACH]}.{number % EACH + 1}"
+        hosts[f"n{number + 1}"] = {"ansible_host": address}
+
+
+def processor_seconds() -> float:
+    """The CPU seconds used by all child processes that have exited."""
+    used = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return used.ru_utime + used.ru_stime
+
+
+class WorkerCampaign:
+    def __init__(self, site: Site) -> None:
+        self.site = site
+
+    def build(self) -> None:
+        """Install a cluster with the workload."""
+        self.site.cluster.recreate()
+        if problem := problem_of(self.site.play("site.yml", *PODS)):
+            raise LabError(f"site: {problem}")
+        self.deploy()
+
+    def deploy(self) -> None:
+        """A Deployment of two replicas, and a PodDisruptionBudget of one."""
+        image = release(KUBE_VERSION).test_image
+        for manifest in manifests(image):
+            text = json.dumps(manifest)
+            self.site.on(
+                self.site.admin, "sh", "-c",
+                'printf %s "$1" | kubectl --kubeconfig /etc/kubernetes/admin.conf apply -f -', "x", text,
+            )  # fmt: skip
+
+    def spread(self) -> str:
+        """Put one of the Deployment's pods on the worker that will be removed, so that there is something to drain."""
+        self.site.kubectl("rollout", "restart", f"deployment/{NAME}")
+        self.site.kubectl("rollout", "status", f"deployment/{NAME}", "--timeout=120s")
+        return "" if WORKER in self.where() else f"no pod of {NAME} is on {WORKER}, so nothing would be drained"
+
+    def where(self) -> list[str]:
+        """The nodes of the Deployment's pods."""
+        path = "jsonpath={.items[*].spec.nodeName}"
+        return self.site.kubectl("get", "pods", "-l", f"app={NAME}", "-o", path).split()
+
+    def change(self, what: str, play: Callable[[], Run], names: int, find_problem: Callable[[], str]) -> WorkerRun:
+        """Time one run from start to end."""
+        used, began = processor_seconds(), time.monotonic()
+        run = play()
+        seconds, controller = time.monotonic() - began, processor_seconds() - used
+        save_output(f"worker-{what}-{names}", run)
+        problem = problem_of(run) or find_problem()
+        return WorkerRun(what, names, round(seconds, 1), round(controller, 1), run.calls(), problem)
+
+    def gone(self) -> str:
+        """The Node and its Lease must be deleted, and its pods must run elsewhere."""
+        listed = self.site.kubectl("get", "nodes,leases", "-A", "-o", "jsonpath={.items[*].metadata.name}").split()
+        still = [name for name in (*listed, *self.where()) if name == WORKER]
+        return f"{WORKER} is still there: {still}" if still else ""
+
+    def joined(self) -> str:
+        """The Node must exist, be Ready and have its label from the inventory."""
+        node = json.loads(self.site.kubectl("get", "node", WORKER, "-o", "json"))
+        ready = [one["status"] for one in node["status"]["conditions"] if one["type"] == "Ready"]
+        zone = node["metadata"]["labels"].get("topology.kubernetes.io/zone")
+        return "" if ready == ["True"] and zone else f"Ready: {ready}, zone: {zone}"
+
+    def round(self, names: int, inventory: Path | None) -> Iterator[WorkerRun]:
+        """Remove the worker, wipe its machine and add it again."""
+        if problem := self.spread():
+            raise LabError(problem)
+
+        def play(playbook: str, *arguments: str) -> Callable[[], Run]:
+            return lambda: self.site.play(playbook, *arguments, *PODS, inventory=inventory)
+
+        yield self.change("removed", play(REMOVE, "-e", f"nodes={WORKER}"), names, self.gone)
+        nodes.recreate(self.site.settings, [WORKER])
+        yield self.change("added", play(ADD, "-e", f"nodes={WORKER}"), names, self.joined)
+
+    def rounds(self) -> Iterator[WorkerRun]:
+        self.build()
+        wide = self.site.edit(more_workers)
+        for number in range(ROUNDS + WIDE_ROUNDS):
+            few = number < ROUNDS
+            names, inventory = (len(MACHINES), None) if few else (len(MACHINES) + ADDITIONAL, wide)
+            for change in self.round(names, inventory):
+                yield change
+                if change.problem:
+                    return

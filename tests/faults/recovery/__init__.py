@@ -1,0 +1,1 @@
+"""Restores, rollbacks and recovery from quorum loss."""

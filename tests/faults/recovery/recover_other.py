@@ -1,0 +1,145 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Recover from quorum loss using a snapshot, and with external etcd. quorum_lost.py covers the usual case."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+
+from lab import faults, nodes
+from lab.shell import wait_for
+from tests.e2e.support import Run, Site
+from tests.e2e.upgrading import members
+from tests.faults.support.cases import containers, save_output
+from tests.faults.support.steps import StepResult, problem_of, run_steps
+
+STACKED = ("lb1", "cp1", "cp2", "cp3", "w1")
+EXTERNAL = ("lb1", "cp1", "cp2", "etcd1", "etcd2", "etcd3", "w1")
+CPUS = 1.0
+RECOVER, REPLACE, SCALE = (f"playbooks/{name}.yml" for name in ("recover_quorum", "replace_node", "scale_etcd"))
+SNAPSHOT = "/var/backups/etcd/before.db"
+PKI = "/etc/kubernetes/pki/etcd"
+ETCDCTL = (
+    "etcdctl", "--endpoints=https://127.0.0.1:2379", f"--cacert={PKI}/ca.crt", f"--cert={PKI}/healthcheck-client.crt",
+    f"--key={PKI}/healthcheck-client.key",
+)  # fmt: skip
+WRITES = 12
+
+
+@dataclass
+class RecoveryCampaign:
+    """The recovery campaign. `written` holds object names, grouped by when they were created."""
+
+    site: Site
+    survivor: str = ""
+    lost: tuple[str, ...] = ()
+    written: dict[str, list[str]] = field(default_factory=dict)
+    before: dict[str, list[object]] = field(default_factory=dict)
+
+    def play(self, name: str, playbook: str, *arguments: str) -> Run:
+        run = self.site.play(playbook, *arguments)
+        save_output(f"recover-{name}", run)
+        return run
+
+    def build(self, machines: Sequence[str], survivor: str, lost: Sequence[str]) -> str:
+        self.site.cluster.names, self.site.admin = list(machines), "cp1"
+        self.survivor, self.lost = survivor, tuple(lost)
+        self.written.clear()
+        self.site.cluster.recreate()
+        return problem_of(self.play(f"site-{survivor}", "site.yml"))
+
+    def write(self, when: str) -> None:
+        """Create objects whose names reveal which point in time the recovery restored."""
+        self.written[when] = [f"{when}-{number}" for number in range(WRITES)]
+        for name in self.written[when]:
+            self.site.kubectl("create", "configmap", name)
+
+    def there(self) -> set[str]:
+        listed = self.site.kubectl("get", "configmaps", "-o", "jsonpath={.items[*].metadata.name}").split()
+        return {name for names in self.written.values() for name in names if name in listed}
+
+    def snapshot(self) -> None:
+        """Take a snapshot with etcdctl, on the machine from which the cluster will be recovered."""
+        self.site.on(self.survivor, "mkdir", "-p", SNAPSHOT.rpartition("/")[0])
+        self.site.on(self.survivor, *ETCDCTL, "snapshot", "save", SNAPSHOT)
+
+    def destroy(self) -> None:
+        self.before = containers(self.site)
+        faults.kill(self.site.settings, self.lost)
+        nodes.remove(self.site.settings, self.lost)
+
+    def recover(self, kind: str, *source: str) -> str:
+        """Run the playbook to get its plan, then rerun it with the acknowledgement that it asks for."""
+        given = ["-e", f"lost_nodes={','.join(self.lost)}", "-e", f"survivor={self.survivor}", *source]
+        plan = self.play(f"look-{kind}", RECOVER, *given)
+        acknowledgement = re.search(r"confirm=(\S+)", plan.text)
+        if not acknowledgement or plan.changed():
+            return f"the plan: status {plan.status}, changed {plan.changed()}, {plan.problem()}"
+        run = self.play(kind, RECOVER, *given, "-e", f"confirm={acknowledgement[1]}")
+        return run.problem() or self.alone()
+
+    def alone(self) -> str:
+        """etcd must have the survivor as its only member."""
+        listed = sorted(members(self.site, self.survivor))
+        return "" if listed == [self.survivor] else f"members: {listed}"
+
+    def kept(self, *whens: str) -> str:
+        """Exactly the objects from these phases must exist, and the worker's pods must have kept running."""
+        want = {name for when in whens for name in self.written[when]}
+        if (found := self.there()) != want:
+            return f"missing: {sorted(want - found)}; unexpected: {sorted(found - want)}"
+        wait_for("the worker's pods as they were", lambda: containers(self.site) == self.before, 60, pause=1)
+        return ""
+
+    def from_snapshot(self, kind: str) -> str:
+        """Recover from a snapshot: only what was written after it may be lost."""
+        self.write("old")
+        self.snapshot()
+        known = tuple(self.written)
+        self.write("late")
+        self.destroy()
+        return self.recover(kind, "-e", f"snapshot={SNAPSHOT}") or self.kept(*known)
+
+    def from_survivor(self, kind: str) -> str:
+        """Recover from the surviving member: everything written before the loss must be kept."""
+        self.write("first")
+        self.destroy()
+        return self.recover(kind) or self.kept("first")
+
+    def rejoin(self) -> str:
+        """Replace the control planes one at a time. verify reports a complete cluster only after the last one."""
+        nodes.recreate(self.site.settings, self.lost)
+        runs = [self.play(f"replace-{name}", REPLACE, "-e", f"nodes={name}") for name in self.lost]
+        left = sorted(members(self.site, self.survivor))
+        return problem_of(runs[-1]) or ("" if left == sorted((self.survivor, *self.lost)) else f"members: {left}")
+
+    def scale(self) -> str:
+        """Replace the destroyed machines with fresh ones and scale etcd."""
+        nodes.recreate(self.site.settings, self.lost)
+        problem = problem_of(self.play("scale", SCALE))
+        left = sorted(members(self.site, self.survivor))
+        return problem or ("" if left == sorted((self.survivor, *self.lost)) else f"members: {left}")
+
+    def settled(self) -> str:
+        """`site` must have nothing to do, and verify must pass."""
+        return problem_of(self.play("settled", "site.yml"), unchanged=True)
+
+    def steps(self) -> Iterator[StepResult]:
+        """Stacked etcd from a snapshot; then external etcd from a survivor, and from a snapshot."""
+        yield from run_steps(
+            (
+                ("stacked: `site`", lambda: self.build(STACKED, "cp1", ("cp2", "cp3"))),
+                ("cp2 and cp3 destroyed, back from a snapshot on cp1", lambda: self.from_snapshot("stacked")),
+                ("blank cp2 and cp3 replaced, `verify`", self.rejoin),
+                ("`site` again: nothing changes", self.settled),
+                ("external: `site`", lambda: self.build(EXTERNAL, "etcd1", ("etcd2", "etcd3"))),
+                ("etcd2 and etcd3 destroyed, back from etcd1", lambda: self.from_survivor("external")),
+                ("blank etcd2 and etcd3: `scale_etcd`, `verify`", self.scale),
+                ("destroyed again, back from a snapshot on etcd1", lambda: self.from_snapshot("again")),
+                ("blank etcd2 and etcd3: `scale_etcd`, `verify`", self.scale),
+                ("`site` again: nothing changes", self.settled),
+            )
+        )

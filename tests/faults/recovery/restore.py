@@ -1,0 +1,327 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Restore etcd from a snapshot: with the playbook, with plain commands, with kills, and onto fresh control planes."""
+
+from __future__ import annotations
+
+import json
+import re
+import subprocess
+import time
+from collections.abc import Callable, Collection, Iterator
+from dataclasses import dataclass, replace
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger import read_ledger
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_files import FINAL, LEDGER, load
+from bench.probing import probing
+from lab import nodes, sshkey
+from lab.errors import LabError
+from lab.podman import exec_argv
+from lab.releases import release
+from lab.settings import CHECKOUT
+from lab.shell import output
+from tests.e2e.support import Run, Site
+from tests.e2e.workload import NAME, Workload
+from tests.faults.recovery.restored_ledger import RestoredLedger, check_restored
+from tests.faults.support.cases import save_output, save_text, slug
+from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.steps import problem_of
+
+MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1", "w2")
+PLANES = MACHINES[1:4]
+CPUS = 1.0
+RESTORE, CLUSTER = "playbooks/restore_etcd.yml", "playbooks/restore_cluster.yml"
+SNAPSHOT = "/var/backups/etcd/restored.db"
+BUMP = 1_000_000_000
+# Random values of 1 MB each.
+VALUES = 100
+VALUE = "head -c 750000 /dev/urandom | base64 -w0"
+FILL = "for n in $(seq {values}); do {value} | {etcdctl} put /ballast/$n >/dev/null; done"
+PKI = "/etc/kubernetes/pki/etcd"
+ETCDCTL = (
+    f"etcdctl --endpoints=https://127.0.0.1:2379 --cacert={PKI}/ca.crt --cert={PKI}/healthcheck-client.crt "
+    f"--key={PKI}/healthcheck-client.key"
+)
+SAVE = f"mkdir -p -m 0700 /var/backups/etcd && rm -f {SNAPSHOT} && umask 077 && {ETCDCTL} snapshot save {SNAPSHOT}"
+ARCHIVE = "tar -C / -cz etc/kubernetes/pki $(cd / && ls -d etc/kubernetes/encryption 2>/dev/null || true)"
+FLIP = """
+import sys
+with open(sys.argv[1], "r+b") as stream:
+    stream.seek(5_000_000)
+    byte = stream.read(1)[0]
+    stream.seek(5_000_000)
+    stream.write(bytes([byte ^ 4]))
+"""
+# playbooks/tasks/restore/copy_snapshot.yml stages a snapshot here while copying it from one machine to the others.
+CARRIED = Path.home() / ".ansible" / "quorum-kubeadm"
+# Seconds of writes before and after the snapshot.
+WRITES = 8.0
+# Both methods are measured again, alternating, because the speed of a shared machine varies.
+AGAIN = ("the second time", "the third time")
+API_MANIFEST, ADMISSION_FLAG = "/etc/kubernetes/manifests/kube-apiserver.yaml", "--admission-control-config-file"
+POD_SECURITY = json.dumps(
+    {
+        "kube_control_plane_pod_security": {
+            "defaults": {"enforce": "baseline"},
+            "exemptions": {"namespaces": ["kube-flannel"]},
+        }
+    }
+)
+POINTS = (
+    Point("the snapshot is brought to the members", r"TASK .*copy_snapshot \| Copy the snapshot to the host", 0.5),
+    Point("it is restored beside the data", r"TASK .*restore_prepare \| Restore the snapshot", 1.0),
+    Point("the control planes are stopped", r"TASK .*stop_static_pods \| Stop", 3.0),
+    Point("the data are put into their place", r"TASK .*restore_activate \| Activate", 0.7),
+    Point("etcd starts", r"TASK .*Restore \| Wait", 1.0),
+    Point(
+        "the API servers start",
+        r"TASK .*Control planes \| Start the control plane|TASK .*start_static_pods \| Start",
+        2.0,
+        2,
+    ),
+)
+
+
+@dataclass
+class RestoreResult:
+    """One step. `first` is the seconds from its start to the first write through the VIP, or 0 if not measured."""
+
+    name: str
+    problem: str = ""
+    seconds: float = 0.0
+    first: float = 0.0
+    before: int = 0
+    given_up: int = 0
+    told: str = ""
+    number: int = 0
+
+
+class RestoreCampaign:
+    def __init__(self, site: Site, only: Collection[int] = ()) -> None:
+        self.site = site
+        self.only = only
+
+    def play(self, name: str, *words: str, playbook: str = RESTORE) -> Run:
+        """Run the playbook with these extra variables."""
+        run = self.site.play(playbook, *(word for value in words for word in ("-e", value)))
+        save_output(f"restore-{slug(name)}", run)
+        return run
+
+    def build(self) -> str:
+        """Install a cluster with a workload and 100 MB in etcd."""
+        self.site.cluster.recreate()
+        run = self.site.play("site.yml")
+        save_output("restore-site", run)
+        if problem := problem_of(run, unchanged=False):
+            return problem
+        return self.furnish()
+
+    def furnish(self) -> str:
+        """Start the workload and write the data."""
+        image = release(self.site.version).test_image
+        Workload(self.site).start(image)
+        self.site.on("cp1", "sh", "-c", FILL.format(values=VALUES, value=VALUE, etcdctl=ETCDCTL))
+        return ""
+
+    def containers(self) -> Any:
+        """The workload's pods, with their containers and start times."""
+        pods = json.loads(self.site.kubectl_from("cp1", "get", "pods", "-l", f"app={NAME}", "-o", "json"))["items"]
+        return sorted(
+            (
+                pod["metadata"]["name"],
+                pod["metadata"]["uid"],
+                pod["status"]["containerStatuses"][0]["containerID"],
+                pod["status"]["containerStatuses"][0]["state"]["running"]["startedAt"],
+            )
+            for pod in pods
+        )
+
+    def acknowledgement(self, name: str, *given: str) -> str:
+        """The acknowledgement that the plan asks for. The plan must change nothing."""
+        run = self.play(f"{name} look", f"snapshot={SNAPSHOT}", *given)
+        found = re.search(r"confirm=(\S+)", run.text)
+        if run.status or run.changed() or not found:
+            raise LabError(f"the plan: status {run.status}, changed {run.changed()}: {run.problem()}")
+        return f"confirm={found.group(1)}"
+
+    def same_hash(self) -> str:
+        """Compare the members' hashes at the newest revision that all of them have, because writes continue."""
+        asked, revision = f"{ETCDCTL} endpoint hashkv --cluster -w json", 0
+        for _look in range(2):
+            rows = json.loads(self.site.on("cp1", "sh", "-c", f"{asked} --rev {revision}"))
+            revision = min(row["HashKV"]["header"]["revision"] for row in rows)
+        hashes = {(row["HashKV"]["hash"], row["HashKV"]["header"]["cluster_id"]) for row in rows}
+        return (
+            ""
+            if len(rows) == len(PLANES) and len(hashes) == 1
+            else f"the members have different data: {sorted(hashes)}"
+        )
+
+    def watched(self, name: str, act: Callable[[], str], prepare: Callable[[], str] = lambda: "") -> RestoreResult:
+        """Take a snapshot and run the action during continuous writes, then check the ledger of writes."""
+        out = self.site.cluster.work / "probes" / slug(name)
+        pods = self.containers()
+        with probing(self.site.cluster, out, 10.0, ("write",), ("--goes-back",)):
+            time.sleep(WRITES)
+            taken = time.monotonic()
+            self.site.on("cp1", "sh", "-c", SAVE)
+            time.sleep(WRITES)
+            problem = prepare()
+            began = time.monotonic()
+            problem = problem or act()
+            seconds = time.monotonic() - began
+            time.sleep(WRITES)
+            problem = problem or self.same_hash()
+        found: RestoredLedger = check_restored(read_ledger(out / LEDGER), load(out / FINAL), taken, began, BUMP)
+        problems = [problem, *found.problems]
+        problems += ["the workload's pods were replaced"] if not problem and self.containers() != pods else []
+        return RestoreResult(
+            name,
+            "; ".join(filter(None, problems)),
+            round(seconds, 1),
+            round(found.first - began, 1) if found.first else 0.0,
+            found.before,
+            found.given_up,
+        )
+
+    def by_playbook(self, which: str = "") -> RestoreResult:
+        """Restore with the playbook."""
+        words: list[str] = []
+
+        def read_plan() -> str:
+            words.append(self.acknowledgement("whole"))
+            return ""
+
+        return self.watched(
+            f"restore_etcd.yml{which}", lambda: self.play("whole", f"snapshot={SNAPSHOT}", *words).problem(), read_plan
+        )
+
+    def by_script(self, which: str = "") -> RestoreResult:
+        """Restore with the plain commands in bench/restore.sh."""
+
+        def act() -> str:
+            script = [str(CHECKOUT / "bench" / "restore.sh"), str(self.site.cluster.machines()), "cp1", SNAPSHOT]
+            env = {"SSH_KEY": str(sshkey.ensure(self.site.settings)), "PATH": "/usr/sbin:/usr/bin:/sbin:/bin"}
+            done = subprocess.run(script, env=env, capture_output=True, text=True, timeout=900, check=False)
+            save_text("restore-script", done.stdout + done.stderr)
+            return f"status {done.returncode}: {done.stderr[-300:]}" if done.returncode else ""
+
+        return self.watched(f"the bare commands, restore.sh{which}", act)
+
+    def again(self) -> RestoreResult:
+        """Running the same command again must not lose newer writes."""
+        began = time.monotonic()
+        run = self.play("again", f"snapshot={SNAPSHOT}", "confirm=give-up-nothing-after-revision-0")
+        problem = run.problem() or (f"changed {run.changed()}" if run.changed() else "")
+        if not problem and "There is nothing to do" not in run.text:
+            problem = "the run does not say that there is nothing to do"
+        return RestoreResult(
+            "the same snapshot again, with words of before: nothing changes", problem, time.monotonic() - began
+        )
+
+    def damaged(self) -> RestoreResult:
+        """A flipped bit and a truncated file must be refused before anything is stopped."""
+        began, problems = time.monotonic(), []
+        bad = "/var/backups/etcd/bad.db"
+        for how in (["python3", "-c", FLIP, bad], ["truncate", "-s", "-4096", bad]):
+            self.site.on("cp1", "cp", SNAPSHOT, bad)
+            self.site.on("cp1", *how)
+            run = self.play(f"damaged {how[0]}", f"snapshot={bad}", "confirm=x")
+            if not run.status or run.changed() or "no usable snapshot" not in " ".join(run.text.split()):
+                problems.append(f"{how[0]}: status {run.status}, changed {run.changed()}")
+        self.site.on("cp1", "rm", bad)
+        name = "a flipped bit, and a truncated file: refused, nothing changes"
+        return RestoreResult(name, "; ".join(problems), time.monotonic() - began)
+
+    def killed(self) -> RestoreResult:
+        """Kill the restore at every point, resuming with the same command each time."""
+        told: list[str] = []
+
+        def act() -> str:
+            words = self.acknowledgement("killed")
+            given = ("-e", f"snapshot={SNAPSHOT}", "-e", words)
+            for point in POINTS:
+                if not kill_at(self.site, RESTORE, point, *given).reached:
+                    told.append(f"the run ended before this point: {point.name}")
+            return self.play("killed", f"snapshot={SNAPSHOT}", words).problem()
+
+        row = self.watched(f"killed {len(POINTS)} times, then finished by the same command", act)
+        # A snapshot contains every Secret, so a kill during the copy must not leave it on the controller.
+        left = [str(path) for path in CARRIED.glob("*-snapshot")]
+        row.told = "; ".join([*told, *(f"left on the controller: {path}" for path in left)])
+        row.problem = "; ".join(filter(None, [row.problem, row.told]))
+        return row
+
+    def from_nothing(self) -> RestoreResult:
+        """Replace all control planes with fresh machines, keeping only a snapshot and a PKI archive."""
+        work, pods, running = self.site.work, self.containers(), self.running()
+        self.site.on("cp1", "sh", "-c", SAVE)
+        for name, script in (("snapshot.db", f"cat {SNAPSHOT}"), ("pki.tar.gz", ARCHIVE)):
+            self.site.save(work / name, "cp1", script)
+        nodes.recreate(self.site.settings, list(PLANES))
+        began = time.monotonic()
+        words = f"confirm=lost-{','.join(PLANES)}"
+        given = (f"snapshot={work / 'snapshot.db'}", f"pki_archive={work / 'pki.tar.gz'}", words)
+        run = self.play("from nothing", *given, playbook=CLUSTER)
+        seconds = time.monotonic() - began
+        problem = problem_of(run, unchanged=False) or self.same_hash()
+        if not problem and self.containers() != pods:
+            problem = "the workload's pods were replaced"
+        if not problem and (after := self.running()) != running:
+            problem = f"processes of the workload were restarted: {running} became {after}"
+        name = "all control planes blank: restore_cluster.yml; the workers' pods survive"
+        return RestoreResult(name, problem, round(seconds, 1))
+
+    def changed_settings(self) -> RestoreResult:
+        """A control plane that joins after the restore must get a flag that is newer than the snapshot."""
+        began = time.monotonic()
+        self.site.on("cp1", "sh", "-c", SAVE)
+        planes = f"nodes={','.join(PLANES)}"
+        problem = self.play("flag", planes, POD_SECURITY, playbook="playbooks/rolling_restart.yml").problem()
+        problem = problem or self.play("settings", f"snapshot={SNAPSHOT}", self.acknowledgement("settings")).problem()
+        replaced = ("nodes=cp3", "replace_anew=true", POD_SECURITY)
+        problem = problem or self.play("join", *replaced, playbook="playbooks/replace_node.yml").problem()
+        if not problem and ADMISSION_FLAG not in self.site.on("cp3", "cat", API_MANIFEST):
+            problem = f"cp3 runs without {ADMISSION_FLAG}"
+        name = "a snapshot from before a new flag: the next control plane joins with the flag"
+        return RestoreResult(name, problem, round(time.monotonic() - began, 1))
+
+    def running(self) -> dict[str, list[str]]:
+        """The workload's processes on the workers, with their start times.
+
+        Verify's probe pods run the same server and can outlive the playbook, but they have no shutdown delay.
+        """
+        pids = "pgrep -f '[n]etexec .*--delay-shutdown' || true"
+        script = f"for p in $({pids}); do echo $p $(cut -d' ' -f22 /proc/$p/stat); done"
+        told = {name: output(exec_argv(self.site.settings, name, ["sh", "-c", script])) for name in ("w1", "w2")}
+        if not any(told.values()):
+            raise LabError("the workers run no process of the workload")
+        return {name: sorted(text.splitlines()) for name, text in told.items()}
+
+    def steps(self) -> Iterator[RestoreResult]:
+        """Run the steps, stopping at the first failure."""
+        began = time.monotonic()
+        yield (last := RestoreResult("a cluster with 100 MB in etcd", self.build(), time.monotonic() - began, number=1))
+        more = [partial(act, f", {which}") for which in AGAIN for act in (self.by_playbook, self.by_script)]
+        first = (self.by_playbook, self.again, self.damaged, self.by_script)
+        works: tuple[Callable[[], RestoreResult], ...] = (
+            *first,
+            *more,
+            self.killed,
+            self.from_nothing,
+            self.changed_settings,
+        )
+        for number, work in enumerate(works, 2):
+            if last.problem:
+                return
+            if self.only and number not in self.only:
+                continue
+            try:
+                last = replace(work(), number=number)
+            except LabError as exc:
+                last = RestoreResult(f"step {number}", str(exc), number=number)
+            yield last

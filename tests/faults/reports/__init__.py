@@ -1,0 +1,1 @@
+"""Stores the results, and writes RESULTS.md and results/details.md."""

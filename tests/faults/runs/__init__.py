@@ -1,0 +1,1 @@
+"""Runs that are killed and resumed, or that compete for the run lock."""

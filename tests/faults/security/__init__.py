@@ -1,0 +1,1 @@
+"""Certificates, CAs and encryption keys, and the search for leaked secrets."""

@@ -1,0 +1,186 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Rotate the encryption key for Secrets while the prober runs, then rotate it again and kill that run at many points.
+
+After each step the stored values are read with etcdctl, and all Secrets through every API server.
+"""
+
+from __future__ import annotations
+
+import base64
+import json
+import time
+from collections import Counter
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from functools import partial
+from typing import Any
+
+from bench.probing import ASKED, RATE, probing, report
+from lab.errors import LabError
+from lab.podman import exec_argv
+from lab.shell import output
+from tests.e2e.support import Run, Site
+from tests.faults.support.cases import save_output
+from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.steps import problem_of
+
+MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1")
+PLANES = ("cp1", "cp2", "cp3")
+ROTATE = "playbooks/rotate_encryption_key.yml"
+SECRETS = 300
+LONGEST_GAP = 1.0
+ETCDCTL = (
+    "etcdctl", "--endpoints=https://127.0.0.1:2379", "--cacert=/etc/kubernetes/pki/etcd/ca.crt",
+    "--cert=/etc/kubernetes/pki/etcd/healthcheck-client.crt", "--key=/etc/kubernetes/pki/etcd/healthcheck-client.key",
+)  # fmt: skip
+WRITE, START = r"TASK .*encryption_key \| Write the encryption keys", r"TASK .*encryption_key \| Start the API server"
+# Kill points of one rotation. Each run resumes where the previous one was killed, and `nth` counts within that run.
+POINTS = (
+    Point("the first API server is stopped and no key is made yet", r"TASK .*encryption_key \| Stop the API server", 6),
+    Point("the first API server starts with the new key", START, 0.5),
+    Point("the second API server is stopped", WRITE, 0.1),
+    Point("the first API server is promoted", START, 0.5, 3),
+    Point("everything is written again", r"TASK .*rewrite \| Write every object", 0.4),
+    Point("the first API server drops the old key", START, 0.5),
+)
+
+
+@dataclass
+class RotationStep:
+    """One step. `gap` and `acknowledged` come from the prober, if it ran."""
+
+    name: str
+    problem: str = ""
+    seconds: float = 0.0
+    gap: float = 0.0
+    acknowledged: int = 0
+    stored: str = ""
+
+
+class RotationCampaign:
+    def __init__(self, site: Site) -> None:
+        self.site = site
+
+    def build(self) -> str:
+        """Install a cluster with Secrets."""
+        self.site.cluster.recreate()
+        problem = problem_of(self.site.play("site.yml"), unchanged=False)
+        if not problem:
+            items = [
+                {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": f"kept-{n}"}, "stringData": {"n": str(n)}}
+                for n in range(SECRETS)
+            ]
+            script = 'printf %s "$1" | kubectl --kubeconfig /etc/kubernetes/admin.conf create -f -'
+            text = json.dumps({"apiVersion": "v1", "kind": "List", "items": items})
+            output(exec_argv(self.site.settings, "cp2", ["sh", "-c", script, "x", text]))
+        return problem
+
+    def stored(self) -> Counter[str]:
+        """The number of Secrets in etcd by encryption provider and key."""
+        found = json.loads(self.site.on("cp1", *ETCDCTL, "get", "--prefix", "/registry/secrets/", "-w", "json"))
+        heads = [base64.b64decode(pair["value"])[:60] for pair in found["kvs"]]
+        return Counter(b":".join(head.split(b":")[:5]).decode("ascii", "replace") for head in heads)
+
+    def keys(self) -> dict[str, list[str]]:
+        """The names of the keys in every control plane's file."""
+        keys = {}
+        for name in PLANES:
+            text = self.site.on(name, "sh", "-c", "cat /etc/kubernetes/encryption/config.yaml")
+            (entry,) = json.loads(text)["resources"]
+            keys[name] = [key["name"] for key in entry["providers"][0]["secretbox"]["keys"]]
+        return keys
+
+    def unreadable(self) -> str:
+        """Check that every running API server can read all Secrets."""
+        for name in PLANES:
+            running = self.site.on(name, "sh", "-c", "pidof kube-apiserver || true").strip()
+            if not running:
+                continue
+            server = ("--server", "https://127.0.0.1:6443")
+            words = ("get", "secrets", "-n", "default", "-o", "jsonpath={range .items[*]}{.data.n} {end}")
+            try:
+                found = self.site.kubectl_from(name, *server, *words).split()
+            except LabError as exc:
+                return f"{name} cannot read all Secrets: {str(exc)[:200]}"
+            if len(found) != SECRETS:
+                return f"{name} reads {len(found)} of {SECRETS} Secrets"
+        return ""
+
+    def ends_with(self, key: str) -> str:
+        """Check the final state: one key everywhere, used for all Secrets, private files, and no stopped static pod."""
+        wrong = [f"{name} has {had}" for name, had in self.keys().items() if had != [key]]
+        if set(self.stored()) != {f"k8s:enc:secretbox:v1:{key}"}:
+            wrong.append(f"etcd has {dict(self.stored())}")
+        for name in PLANES:
+            modes = self.site.on(name, "sh", "-c", "stat -c '%a %n' /etc/kubernetes/encryption/*")
+            wrong += [f"{name}: {line}" for line in modes.splitlines() if not line.startswith("600 ")]
+            left = self.site.on(name, "sh", "-c", "ls -d /var/lib/quorum-kubeadm/manifests 2>/dev/null || true").strip()
+            wrong += [f"{name}: {left}"] if left else []
+        return "; ".join([*wrong, *filter(None, [self.unreadable()])])
+
+    def keep(self, name: str, run: Run) -> str:
+        """Save the run's output and return its problem."""
+        save_output(f"rotate-{name}", run)
+        return problem_of(run, unchanged=False)
+
+    def step(self, name: str, work: Callable[[], str]) -> RotationStep:
+        """Run one step and count the Secrets in etcd afterwards."""
+        began = time.monotonic()
+        try:
+            problem = work()
+            stored = ", ".join(f"{count} {prefix}" for prefix, count in sorted(self.stored().items()))
+        except LabError as exc:
+            problem, stored = str(exc)[:300], ""
+        return RotationStep(name, problem, round(time.monotonic() - began, 1), stored=stored)
+
+    def planned(self) -> str:
+        """`--check` must print the plan and change nothing."""
+        run = self.site.play(ROTATE, "--check")
+        wrong = [] if "make key2" in run.text and not run.status else [f"status {run.status}, or no plan"]
+        return "; ".join(wrong) or (f"changed {run.changed()}" if run.changed() else "")
+
+    def watched(self) -> RotationStep:
+        """Rotate the key while the prober runs."""
+        out = self.site.cluster.work / "probes" / "rotate-key"
+
+        def work() -> str:
+            with probing(self.site.cluster, out, RATE, ASKED):
+                return self.keep("whole", self.site.play(ROTATE)) or self.ends_with("key2")
+
+        step = self.step("a rotation, undisturbed", work)
+        api: dict[str, Any] = report(out)
+        step.gap, step.acknowledged = api["longest_gap"], api["ledger"]["acknowledged"]
+        problems = [f"the ledger: {problem}" for problem in api["ledger"]["problems"]]
+        if step.gap > LONGEST_GAP:
+            problems.append(f"the API's longest gap is {step.gap} s")
+        step.problem = "; ".join(filter(None, [step.problem, *problems]))
+        return step
+
+    def kill(self, point: Point) -> str:
+        """Kill the rotation at this point. The API servers that run afterwards must read all Secrets."""
+        if not kill_at(self.site, ROTATE, point).reached:
+            return "the run ended before this point, so nothing was tested"
+        time.sleep(5)
+        return self.unreadable()
+
+    def steps(self) -> Iterator[RotationStep]:
+        """Run the steps, stopping at the first failure."""
+        works: list[Callable[[], RotationStep]] = [
+            lambda: self.step("`site` from blank machines, 300 Secrets", self.build),
+            lambda: self.step("`--check`: the plan, nothing changes", self.planned),
+            self.watched,
+        ]
+        works += [partial(self.step, f"killed while {point.name}", partial(self.kill, point)) for point in POINTS]
+        works.append(
+            lambda: self.step(
+                f"the rotation that was killed {len(POINTS)} times, to its end",
+                lambda: self.keep("killed", self.site.play(ROTATE)) or self.ends_with("key3"),
+            )
+        )
+        for work in works:
+            done = work()
+            yield done
+            if done.problem:
+                return

@@ -1,0 +1,1 @@
+"""Calico and the add-ons whose images the user supplies."""

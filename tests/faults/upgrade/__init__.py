@@ -1,0 +1,1 @@
+"""Upgrades, prereleases, and clusters that an earlier release built."""

@@ -1,0 +1,102 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Upgrade to a preview of the next version, then roll back by wiping the machines and restoring from a backup."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from lab.releases import RELEASES
+from tests.e2e.support import Run, Site
+from tests.e2e.upgrading import GENTLY
+from tests.faults.install.reset import CONFIRM, RESET
+from tests.faults.recovery.restore import CLUSTER
+from tests.faults.support.cases import newest_backup, save_output
+from tests.faults.support.steps import StepResult, problem_of, run_steps
+from tests.faults.upgrade.upgrades import UPGRADE
+from tests.lanes import KUBE_VERSION
+
+MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
+PLANES = MACHINES[1:4]
+CPUS = 0.0
+PREVIEW = next(version for version in RELEASES if "-" in version)
+# The backup's files and their names on the controller.
+FILES = {"db": "snapshot.db", "pki.tar.gz": "pki.tar.gz"}
+KEPT, LOST = "before-the-backup", "after-the-upgrade"
+VERSIONS = "jsonpath={.items[*].status.nodeInfo.kubeletVersion}"
+
+
+class PreviewCampaign:
+    def __init__(self, site: Site) -> None:
+        self.site = site
+        self.site.admin = "cp1"
+
+    def play(self, name: str, playbook: str, *arguments: str) -> Run:
+        run = self.site.play(playbook, *arguments)
+        save_output(f"previews-{name}", run)
+        return run
+
+    def write(self, name: str) -> None:
+        self.site.kubectl("create", "configmap", name)
+
+    def begin(self) -> str:
+        problem = problem_of(self.play("site", "site.yml"))
+        return problem or self.back_up()
+
+    def back_up(self) -> str:
+        """Write an object, take a backup and fetch its files to the controller."""
+        self.write(KEPT)
+        if problem := self.play("backup", "playbooks/backup_etcd.yml").problem():
+            return problem
+        for ending, name in FILES.items():
+            host, path = newest_backup(self.site, PLANES, ending)
+            self.site.save(self.site.work / name, host, f"cat {path}")
+        return ""
+
+    def upgrade(self) -> str:
+        self.site.version = PREVIEW
+        problem = problem_of(self.play("upgrade", UPGRADE, *GENTLY)) or self.other_version()
+        if not problem:
+            self.write(LOST)
+        return problem
+
+    def other_version(self) -> str:
+        """Check whether any kubelet runs a version other than the expected one."""
+        found = set(self.site.kubectl("get", "nodes", "-o", VERSIONS).split())
+        return "" if found == {f"v{self.site.version}"} else f"the kubelets run {sorted(found)}"
+
+    def unchanged(self, name: str) -> str:
+        return problem_of(self.play(name, "site.yml"), unchanged=True)
+
+    def clean(self) -> str:
+        """Kubelets on the newer version have to be removed too."""
+        return self.play("reset", RESET, "-e", "nodes=all", *CONFIRM).problem()
+
+    def go_back(self) -> str:
+        self.site.version = KUBE_VERSION
+        given = {
+            "snapshot": self.site.work / FILES["db"],
+            "pki_archive": self.site.work / FILES["pki.tar.gz"],
+            "confirm": f"lost-{','.join(PLANES)}",
+        }
+        words = [word for name, value in given.items() for word in ("-e", f"{name}={value}")]
+        problem = problem_of(self.play("back", CLUSTER, *words)) or self.other_version()
+        objects = self.site.kubectl("get", "configmap", "-o", "name") if not problem else ""
+        if not problem and (KEPT not in objects or LOST in objects):
+            problem = f"not the objects of the backup: {objects.split()}"
+        return problem
+
+    def steps(self) -> Iterator[StepResult]:
+        """Run the steps, stopping at the first failure."""
+        self.site.cluster.recreate()
+        yield from run_steps(
+            (
+                (f"`site` with {KUBE_VERSION}, `backup_etcd`", self.begin),
+                (f"`upgrade` to {PREVIEW}", self.upgrade),
+                ("`site`: nothing changes", lambda: self.unchanged("preview")),
+                ("`reset` of all machines", self.clean),
+                (f"`restore_cluster` with {KUBE_VERSION}", self.go_back),
+                ("`site`: nothing changes", lambda: self.unchanged("end")),
+            )
+        )

@@ -1,0 +1,104 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Operate a cluster built by the last release from this checkout, with no kube_version in the inventory."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Iterator
+
+from lab import inventory, nodes
+from lab.settings import CHECKOUT
+from lab.shell import output
+from tests.e2e.support import MINUTES, PLAYBOOK, Run, Site, first_errors, run_in_time
+from tests.faults.support.cases import lose, newest_backup, save_output, save_text
+from tests.faults.support.steps import StepResult, problem_of, refused, run_steps
+from tests.lanes import KUBE_VERSION_BEFORE
+
+MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
+PLANES = MACHINES[1:4]
+CPUS = 0.0
+RELEASE = "bb5b03f8"
+# Older than the default, as it would be after updating the collection.
+VERSION = KUBE_VERSION_BEFORE
+
+
+class ReleasedCampaign:
+    def __init__(self, site: Site) -> None:
+        self.site = site
+        site.version = ""
+
+    def play(self, playbook: str, *variables: str) -> Run:
+        words = (word for variable in variables for word in ("-e", variable))
+        run = self.site.play(f"playbooks/{playbook}.yml", *words)
+        save_output(f"released-{playbook}", run)
+        return run
+
+    def build(self) -> str:
+        collections = self.site.work / "released"
+        checkout, archive = collections / "ansible_collections" / "quorum" / "kubeadm", self.site.work / "released.tar"
+        checkout.mkdir(parents=True)
+        output(["git", "-C", CHECKOUT, "archive", "--output", archive, RELEASE])
+        output(["tar", "-xf", archive, "-C", checkout])
+        env = {
+            **os.environ,
+            "ANSIBLE_CONFIG": str(checkout / "ansible.cfg"),
+            "ANSIBLE_COLLECTIONS_PATH": str(collections),
+            "ANSIBLE_SSH_CONTROL_PATH_DIR": str(self.site.work),
+            "ANSIBLE_NOCOLOR": "1",
+        }
+        argv = [str(PLAYBOOK), "quorum.kubeadm.site", "-i", str(self.site.inventory), "-e", f"kube_version={VERSION}"]
+        done = run_in_time(argv, env, 60 * MINUTES)
+        save_text("released-build", done.stdout)
+        return (first_errors(done.stdout) or f"status {done.returncode}") if done.returncode else ""
+
+    def keeps_version(self, playbook: str, *variables: str) -> str:
+        """Check that every kubelet and API server still has the original version after a run. Returns any problem."""
+        if problem := problem_of(self.play(playbook, *variables)):
+            return problem
+        listed = json.loads(self.site.kubectl("get", "nodes", "-o", "json"))["items"]
+        found = [node["status"]["nodeInfo"]["kubeletVersion"] for node in listed]
+        images = "jsonpath={.items[*].spec.containers[*].image}"
+        servers = self.site.kubectl("-n", "kube-system", "get", "pods", "-l", "component=kube-apiserver", "-o", images)
+        found += [image.rpartition(":")[2] for image in servers.split()]
+        return "" if found == [f"v{VERSION}"] * (len(MACHINES[1:]) + len(PLANES)) else f"versions: {found}"
+
+    def replace(self) -> str:
+        lose(self.site, "cp1")
+        return self.keeps_version("replace_node", "nodes=cp1")
+
+    def restore(self) -> str:
+        if problem := self.play("backup_etcd").problem():
+            return problem
+        host, path = newest_backup(self.site, PLANES, "db")
+        stem = os.path.basename(path).removesuffix(".db")
+        files = {suffix: self.site.work / f"{stem}.{suffix}" for suffix in ("db", "json", "pki.tar.gz")}
+        for target in files.values():
+            self.site.save(target, host, f"cat {os.path.dirname(path)}/{target.name}")
+        nodes.recreate(self.site.settings, list(PLANES))
+        inventory.write(self.site.settings, self.site.inventory)
+        confirmation = f"confirm=lost-{','.join(PLANES)}"
+        given = (f"snapshot={files['db']}", f"pki_archive={files['pki.tar.gz']}")
+        # The manifest may be missing. Without the confirmation, the run stops after it has read the version.
+        manifest = files["json"].rename(self.site.work / "manifest")
+        if problem := refused(self.play("restore_cluster", *given), f"using {VERSION}, the version of the snapshot"):
+            return problem
+        manifest.rename(files["json"])
+        return self.keeps_version("restore_cluster", *given, confirmation)
+
+    def steps(self) -> Iterator[StepResult]:
+        """Run the steps, stopping at the first failure."""
+        self.site.cluster.recreate()
+        asks = ("upgrade needs a target version", f"the cluster runs {VERSION}")
+        yield from run_steps(
+            (
+                (f"`site` of {RELEASE} with `-e kube_version={VERSION}`", self.build),
+                ("`upgrade` asks for a target and changes nothing", lambda: refused(self.play("upgrade"), *asks)),
+                ("`site`", lambda: self.keeps_version("site")),
+                ("`replace_node` for a lost cp1", self.replace),
+                ("`verify`", lambda: self.keeps_version("verify")),
+                ("`backup_etcd`, then `restore_cluster` after the loss of all control planes", self.restore),
+            )
+        )

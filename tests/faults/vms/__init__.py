@@ -1,0 +1,1 @@
+"""Campaigns that need a real kernel: reboots and power cuts."""
