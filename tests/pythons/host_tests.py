@@ -14,17 +14,28 @@ from pathlib import Path
 FOLDER = Path(__file__).resolve().parents[1] / "unit" / "plugins"
 # The names of the test files in each directory, without `test_` and `.py`.
 NAMES = {
-    "module_utils": """
-        adopt_balancer
-        adopt_node apt_sources atomic_write backup_config backup_coordination backup_manifest backup_plan bundle
-        certificate_inventory crc32c defrag_run drill_failure encryption_host etcd_client etcd_service etcd_wal
-        eviction_guard fast_imports fetch file_cache finished_pods firewall host_config_plan host_facts host_files
-        host_kernel host_kubernetes host_lock host_network host_renewal_run host_reset_net http_client https
-        import_images install_bundle ipv6_packets kube_client kube_drain kubeadm_run kubeconfig kubelet_dropins
-        memory_file monitoring_addons openpgp package_manager package_repository pem pki_restore processes protobuf
-        proxies renewal_timer_run secret_text snapshot_file snapshot_stream static_pods static_pods_recovery systemd
-        times urls verify_cluster_health verify_pods x509 yaml_subset
+    "module_utils": "fast_imports",
+    "module_utils/adoption": "adopt_balancer adopt_node",
+    "module_utils/backup": "backup_config backup_coordination backup_manifest backup_plan",
+    "module_utils/certificates": "certificate_inventory host_renewal_run renewal_timer_run",
+    "module_utils/common": "http_client memory_file pem proxies secret_text times urls x509 yaml_subset",
+    "module_utils/defrag": "defrag_run",
+    "module_utils/drills": "drill_failure",
+    "module_utils/encryption": "encryption_host",
+    "module_utils/etcd": "etcd_client etcd_service",
+    "module_utils/firewall": "firewall",
+    "module_utils/host": """
+        atomic_write file_cache host_config_plan host_facts host_files host_kernel host_kubernetes host_lock
+        host_network ipv6_packets kubelet_dropins package_manager processes systemd
     """,
+    "module_utils/kube": "eviction_guard finished_pods https kube_client kube_drain kubeconfig",
+    "module_utils/kubeadm": "kubeadm_run static_pods static_pods_recovery",
+    "module_utils/monitoring": "monitoring_addons",
+    "module_utils/reset": "host_reset_net",
+    "module_utils/restore": "crc32c etcd_wal pki_restore protobuf",
+    "module_utils/snapshot": "snapshot_file snapshot_stream",
+    "module_utils/software": "apt_sources bundle fetch import_images install_bundle openpgp package_repository",
+    "module_utils/verify": "verify_cluster_health verify_pods",
     "modules": "bundle_files bundle_receive node_reset_links release_files",
 }
 

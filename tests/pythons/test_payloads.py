@@ -33,7 +33,7 @@ from tests.company_ca import issued
 from tests.lanes import HOST_PYTHONS, ROOT, host_programs
 from tests.pythons.interpreters import bare
 from tests.unit.plugins.module_utils.bundle_fixture import MACHINE
-from tests.unit.plugins.module_utils.test_http_client import serving
+from tests.unit.plugins.module_utils.common.test_http_client import serving
 
 IMPORT = """
 import importlib, sys, warnings

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import yaml
 
-from tests.unit.plugins.module_utils.certificates import self_signed
+from tests.unit.plugins.module_utils.self_signed import self_signed
 
 
 def key_and_certificate(name: str = "kubernetes") -> tuple[str, str]:

@@ -19,8 +19,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_fac
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_plan import plan_recovery
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_facts import RestoreHost, RestoreRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_plan import host_problems
-from tests.unit.plugins.module_utils.test_recover_plan import NOW, away, blank
-from tests.unit.plugins.module_utils.test_site_findings import lost
+from tests.unit.plugins.module_utils.restore.test_recover_plan import NOW, away, blank
+from tests.unit.plugins.module_utils.site.test_site_findings import lost
 from tests.unit.preflight_world import FOREIGN_CA, PLANES, VIP, WORKERS, World, existing
 from tests.unit.removal_world import Removal
 

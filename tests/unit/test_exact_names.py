@@ -32,7 +32,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.leftovers im
     check_leases,
     fail_removed,
 )
-from tests.unit.plugins.module_utils.test_haproxy_servers import UP, HAProxy
+from tests.unit.plugins.module_utils.load_balancer.test_haproxy_servers import UP, HAProxy
 from tests.unit.removal_world import Removal, fatal, parts
 
 # The names cover prefixes, suffixes, substrings and characters that are special in patterns.

@@ -26,7 +26,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Unrea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.reachability import wait_for_proxy
 from tests.consistency.test_baseline import role_template
 from tests.debian_packages import haproxy
-from tests.unit.plugins.module_utils.certificates import self_signed
+from tests.unit.plugins.module_utils.self_signed import self_signed
 
 ADDRESS = "127.0.0.1"
 # An API server lists this many checks between the first and the last one, which makes its response chunked.

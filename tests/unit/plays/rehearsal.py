@@ -25,7 +25,7 @@ from typing import Any
 import yaml
 
 from tests.unit.plays import forked_playbook
-from tests.unit.plugins.module_utils.certificates import self_signed
+from tests.unit.plugins.module_utils.self_signed import self_signed
 from tests.unit.preflight_world import PLANES, VIP, WORKERS, World
 
 ROOT = Path(__file__).parents[3]

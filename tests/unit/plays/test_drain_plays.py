@@ -8,7 +8,7 @@ from __future__ import annotations
 from tests.unit.plays.rehearsal import Rehearsal
 from tests.unit.plays.test_removal_plays import Make, make  # noqa: F401 - a fixture
 from tests.unit.plays.test_restore_plays import SNAPSHOT, WORDS, plays  # noqa: F401 - a fixture
-from tests.unit.plugins.module_utils.test_local_volumes import VOLUME
+from tests.unit.plugins.module_utils.kube.test_local_volumes import VOLUME
 
 BYPASS = (
     "kubectl patch validatingwebhookconfiguration guard --type=json "

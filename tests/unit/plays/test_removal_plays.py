@@ -13,7 +13,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import CA_ROTATION
 from tests.unit.plays.rehearsal import Call, Rehearsal, watched
-from tests.unit.plugins.module_utils.certificates import self_signed
+from tests.unit.plugins.module_utils.self_signed import self_signed
 from tests.unit.preflight_world import PLANES, VIP, WORKERS, World
 
 Make = Callable[..., Rehearsal]

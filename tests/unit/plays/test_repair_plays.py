@@ -9,7 +9,7 @@ from pathlib import Path
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import merge
 from tests.unit.plays.test_power_plays import powered
-from tests.unit.plugins.module_utils.test_verify_hosts import HEALTHY
+from tests.unit.plugins.module_utils.verify.test_verify_hosts import HEALTHY
 
 
 def test_a_hung_runtime_is_restarted_without_a_drain_and_its_node_is_awaited(tmp_path: Path) -> None:

@@ -16,7 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.catalog import chosen
 from tests.unit.admin_kubeconfigs import admin_conf
 from tests.unit.plays.rehearsal import Rehearsal
-from tests.unit.plugins.module_utils.certificates import self_signed
+from tests.unit.plugins.module_utils.self_signed import self_signed
 from tests.unit.preflight_world import PLANES, VIP, WORKERS, World, external
 from tests.unit.running_cluster import running
 

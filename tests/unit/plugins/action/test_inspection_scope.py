@@ -16,7 +16,13 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.inspection_sc
     etcd_host,
     has_pool_options,
 )
-from tests.unit.plugins.module_utils.test_operation import DOWN, WORKERS, cluster, with_members_down, with_node
+from tests.unit.plugins.module_utils.operation.test_operation import (
+    DOWN,
+    WORKERS,
+    cluster,
+    with_members_down,
+    with_node,
+)
 from tests.unit.upgrade_world import PLANES
 
 

@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.action import kubeconfig as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError
 from tests.unit.doubles.api import FakeApi
-from tests.unit.plugins.module_utils.certificates import self_signed
+from tests.unit.plugins.module_utils.self_signed import self_signed
 
 
 def test_it_is_private_from_the_start_and_replaced_whole(tmp_path: Path) -> None:

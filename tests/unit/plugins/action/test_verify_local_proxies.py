@@ -23,7 +23,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.status.overview imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import ReadyzResponse, check_api_servers
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.endpoint_name import check_endpoint_name
 from tests.unit.plugins.action.test_verify_report import ACTIVE, BALANCER, ROW, args, run
-from tests.unit.plugins.module_utils.test_verify_hosts import HEALTHY
+from tests.unit.plugins.module_utils.verify.test_verify_hosts import HEALTHY
 
 PLANES = {"cp1": "192.0.2.11", "cp2": "fd00:0::12"}
 OLD = {"cp0": "192.0.2.9", "cp1": "192.0.2.11"}

@@ -15,7 +15,7 @@ from ansible.errors import AnsibleActionFail
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import verify_report as subject
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_plan import diagnosis_depth
-from tests.unit.plugins.module_utils.test_verify_hosts import HEALTHY
+from tests.unit.plugins.module_utils.verify.test_verify_hosts import HEALTHY
 
 ACTIVE = {"active": "active"}
 NODE: dict[str, Any] = {"addresses": [], "units": {"containerd": ACTIVE, "kubelet": ACTIVE}}

@@ -20,7 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.filter.deprecated import (
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION
 from tests.unit import other_clusters as other
-from tests.unit.plugins.module_utils.test_run_groups import layout
+from tests.unit.plugins.module_utils.site.test_run_groups import layout
 from tests.unit.plugins.plugin_utils.test_old_names import ROOT, play
 from tests.unit.preflight_world import blank
 

@@ -28,7 +28,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.data_dir im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.directory import SnapshotStore
 from tests.unit.doubles.power_cuts import PowerCuts
 from tests.unit.doubles.syncs import record_syncs
-from tests.unit.plugins.module_utils.test_key_pairs import put
+from tests.unit.plugins.module_utils.host.test_key_pairs import put
 
 
 def test_simulation_loses_what_is_not_synced(tmp_path: Path) -> None:

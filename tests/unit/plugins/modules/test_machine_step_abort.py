@@ -15,7 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.power import record
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.reboot_plan import plan_reboot
 from ansible_collections.quorum.kubeadm.plugins.modules import machine_step, machine_wait
 from tests.unit.plugins.module_utils.fake_host import ok
-from tests.unit.plugins.module_utils.test_power_plan import EVERYTHING, cluster_of
+from tests.unit.plugins.module_utils.power.test_power_plan import EVERYTHING, cluster_of
 from tests.unit.plugins.modules.test_machine_info_machine_step_machine_wait import (
     APT,
     BOOT_ID,

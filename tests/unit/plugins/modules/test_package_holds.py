@@ -24,7 +24,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_pa
     install_packages,
 )
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
-from tests.unit.plugins.module_utils.test_openpgp import RENEWED
+from tests.unit.plugins.module_utils.software.test_openpgp import RENEWED
 from tests.unit.plugins.modules.test_release_packages import own_files  # noqa: F401 - an autouse fixture
 
 ALL = ("kubeadm", "kubelet", "kubectl")

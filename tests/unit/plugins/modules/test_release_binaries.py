@@ -30,7 +30,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_fi
 from tests.unit.file_server import FileServer, serving
 from tests.unit.plugins.module_utils.bundle_fixture import MACHINE
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
-from tests.unit.plugins.module_utils.test_openpgp import EXPIRED
+from tests.unit.plugins.module_utils.software.test_openpgp import EXPIRED
 from tests.unit.plugins.modules.test_release_packages import (
     INSTALL,
     UPDATE,

@@ -20,8 +20,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.software.openpgp im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.receipt_checks import PLANNERS
 from tests.unit.file_server import serving
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok, tree
-from tests.unit.plugins.module_utils.test_openpgp import EXPIRED, RENEWED
-from tests.unit.plugins.module_utils.test_repository_key import NEW, OLD
+from tests.unit.plugins.module_utils.software.test_openpgp import EXPIRED, RENEWED
+from tests.unit.plugins.module_utils.software.test_repository_key import NEW, OLD
 from tests.unit.plugins.modules.support import run_module
 
 FINGERPRINT = "638F856AA4B478E745415AADC8AAF5A60042851C"

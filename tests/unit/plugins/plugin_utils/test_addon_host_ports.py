@@ -19,7 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.web_request 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog, plan_inputs
 from tests.unit.addon_world import Object, by_kind, container, render, thing, variables
 from tests.unit.doubles.api import FakeApi
-from tests.unit.plugins.module_utils.test_preflight_addons import found, no_api
+from tests.unit.plugins.module_utils.preflight.test_preflight_addons import found, no_api
 from tests.unit.preflight_world import PLANES, World, blank
 
 ON_HOSTS = {"name": "traefik", "settings": {"host_ports": True}}

@@ -34,7 +34,7 @@ from tests.unit.addon_world import (
     workload,
 )
 from tests.unit.file_server import FileServer, serving
-from tests.unit.plugins.module_utils.test_preflight_addons import no_api
+from tests.unit.plugins.module_utils.preflight.test_preflight_addons import no_api
 
 NAME = "metrics-server"
 # rendered.json is what the release with the original format made of components.yaml.

@@ -27,7 +27,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal impor
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.specs import PLAYBOOKS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import ROLES
 from tests.unit.init_machines import machine, read_inventory
-from tests.unit.plugins.module_utils.test_preflight_firewall import only_ssh
+from tests.unit.plugins.module_utils.preflight.test_preflight_firewall import only_ssh
 
 THREE = (21, 22, 23)
 
