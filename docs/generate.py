@@ -1,11 +1,11 @@
-"""`make docs`: generate the reference pages, the playbooks' usage comments, and the tables in other pages."""
+"""`make docs`: generate the reference and index pages, the playbooks' usage comments, and the tables in other pages."""
 
 from __future__ import annotations
 
 import sys
 from collections.abc import Callable
 
-from docs.reference import addons, figures, modules, playbooks, support, tables, unfinished, variables
+from docs.reference import addons, figures, indexes, modules, playbooks, support, tables, unfinished, variables
 from docs.reference.source import ROOT, fill
 
 DOCS, README = ROOT / "docs", ROOT / "README.md"
@@ -18,6 +18,8 @@ PAGES: dict[str, Callable[[], str]] = {
     "variables-roles.md": variables.render_roles,
     "variables.md": variables.render_variables,
 }
+# The index pages of the source tree, by their directories.
+INDEXES: dict[str, Callable[[], str]] = {"playbooks": indexes.render_playbooks, "plugins": indexes.render_plugins}
 # The generated tables of the hand-written pages, by their markers.
 TABLES: dict[str, dict[str, Callable[[], list[str]]]] = {
     "configuration.md": {"changeable": tables.changeable_settings, "fixed": tables.fixed_settings},
@@ -38,6 +40,8 @@ def with_tables(name: str) -> str:
 def main() -> int:
     for name, render in PAGES.items():
         (DOCS / name).write_text(render())
+    for name, render in INDEXES.items():
+        (ROOT / name / "README.md").write_text(render())
     for name in playbooks.names():
         (playbooks.FOLDER / f"{name}.yml").write_text(playbooks.with_usage_comment(name))
     README.write_text(figures.headlines(README.read_text()))

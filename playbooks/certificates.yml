@@ -2,13 +2,11 @@
 # Lists every certificate on every host: when it expires, which CA signed it, and whether the port serves the certificate that is
 # on disk. Works without the API. Fails if a certificate is broken or about to expire.
 # Changes: Nothing, except the metrics file if you ask for one.
-#   -e kube_certificates_warn_days=DAYS    Warn about certificates that expire within this many days (30)
-#   -e kube_certificates_fail_days=DAYS    Fail if a certificate expires within this many days (7)
-#   -e output=json                         Report format (table)
-#   -e output_file=FILE                    Also write the JSON document to this file on the controller
-#   -e kube_certificates_metrics_dir=DIR   Write a file for node_exporter's textfile collector to this directory on every host
-#   -e kube_certificates_output=json       Old name of output (table)
-#   -e kube_certificates_output_file=FILE  Old name of output_file
+#   -e kube_certificates_warn_days=DAYS   Warn about certificates that expire within this many days (30)
+#   -e kube_certificates_fail_days=DAYS   Fail if a certificate expires within this many days (7)
+#   -e output=json                        Report format (table)
+#   -e output_file=FILE                   Also write the JSON document to this file on the controller
+#   -e kube_certificates_metrics_dir=DIR  Write a file for node_exporter's textfile collector to this directory on every host
 # `make docs` generates this comment from certificates.meta.yml.
 
 - name: Start

@@ -9,7 +9,6 @@
 #   -e endpoint_balancers=HOST,HOST    With endpoint_retire, also stop these dedicated load balancers, which have left kube_lb ([])
 #   -e endpoint_watch_seconds=SECONDS  How long to watch for clients of the old endpoint before it is retired (15)
 #   -e roll_batch=N                    Number or percentage of kubelets that restart at a time, after the first one (20%)
-#   -e endpoint_batch=N                Old name of roll_batch (20%)
 # It also accepts the options of site and verify. First change kube_vip, kube_api_port, kube_control_plane_endpoint or
 # kube_local_proxy in the inventory. To resume, run the same command again. To roll back, restore the old values and run it again.
 # `make docs` generates this comment from change_endpoint.meta.yml.

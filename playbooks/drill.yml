@@ -12,8 +12,6 @@
 #   -e drill_rate=N                Probe requests of each kind per second, from 3 to 10 (10)
 #   -e drill_directory=DIR         Directory on the controller for the reports (.drills next to the inventory)
 #   -e kube_drill_allowed=true     Allow drills on this cluster (false)
-#   -e drill_confirm=CLUSTER       Old name of confirm
-#   -e drill_host=HOST             Old name of nodes
 # It also accepts the options of verify.
 # `make docs` generates this comment from drill.meta.yml.
 

@@ -2,9 +2,8 @@
 # Compacts etcd, defragments one member at a time with the leader last, clears the alarms, and shows how much space was freed.
 # Works for stacked and external etcd, even when the quota is full and etcd rejects all writes.
 # Changes: Old revisions and unused space in the etcd databases. No Kubernetes object changes.
-#   --check                      Show what would be done
-#   -e allow_downtime=true       Accept a few seconds of etcd downtime with one or two members (false)
-#   -e free_allow_downtime=true  Old name of allow_downtime (false)
+#   --check                 Show what would be done
+#   -e allow_downtime=true  Accept a few seconds of etcd downtime with one or two members (false)
 # `make docs` generates this comment from free_etcd_space.meta.yml.
 
 - name: Start

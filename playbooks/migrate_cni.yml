@@ -3,30 +3,24 @@
 # once, and pods can reach each other throughout. Set the target in the inventory with kube_cni, kube_proxy and
 # kube_cni_cilium_pod_cidr. Until the last node has migrated, you can roll back by setting kube_cni to flannel.
 # Changes: The pod network. Each node is drained and its pods get new addresses. No machine reboots.
-#   --check                                Print all findings and the plan
-#   -e roll_until=HOST                     Stop after this node, and leave the rest unchanged (all)
-#   -e roll_batch=N                        Number or percentage of nodes to migrate at a time (1)
-#   -e roll_pools=ingress,general          Inventory groups to process in this order, separated by commas
-#   -e roll_only=ingress                   Change only the machines in these inventory groups, separated by commas (all)
-#   -e roll_batches=MAPPING                Batch size of each inventory group, as a mapping
-#   -e roll_before_tasks=FILE              Task files to run on each machine before it is taken out of service, separated by commas
-#   -e roll_after_tasks=FILE               Task files to run on each machine after it has returned to service, separated by commas
-#   -e drain_policy=POLICY                 What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
-#   -e drain_seconds=SECONDS               Timeout for draining one node (300)
-#   -e drain_wait_seconds=SECONDS          Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
-#   -e drain_unmanaged=delete              What to do with pods that no controller would recreate: fail or delete (fail)
-#   -e addon_gate_seconds=SECONDS          How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
-#   -e addon_gates_skip=rook-ceph          Ignore the gates of these add-ons, separated by commas
-#   -e daemon_set_seconds=SECONDS          How long a node's DaemonSet pods may take to become Ready again (600)
-#   -e kube_cni_client_seconds=SECONDS     Longest acceptable client wait, from 2 to 3600 (10)
-#   -e kube_cni_client_rate=N              Probe requests of each kind per second, from 1 to 10 (4)
-#   -e kube_verify_image=IMAGE             Probe pod image, for registries that lack the Kubernetes test images (agnhost)
-#   -e migrate_until=HOST                  Old name of roll_until (all)
-#   -e migrate_batch=N                     Old name of roll_batch (1)
-#   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
-#   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
-#   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)
-#   -e upgrade_drain_unmanaged=delete      Old name of drain_unmanaged (fail)
+#   --check                             Print all findings and the plan
+#   -e roll_until=HOST                  Stop after this node, and leave the rest unchanged (all)
+#   -e roll_batch=N                     Number or percentage of nodes to migrate at a time (1)
+#   -e roll_pools=ingress,general       Inventory groups to process in this order, separated by commas
+#   -e roll_only=ingress                Change only the machines in these inventory groups, separated by commas (all)
+#   -e roll_batches=MAPPING             Batch size of each inventory group, as a mapping
+#   -e roll_before_tasks=FILE           Task files to run on each machine before it is taken out of service, separated by commas
+#   -e roll_after_tasks=FILE            Task files to run on each machine after it has returned to service, separated by commas
+#   -e drain_policy=POLICY              What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
+#   -e drain_seconds=SECONDS            Timeout for draining one node (300)
+#   -e drain_wait_seconds=SECONDS       Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
+#   -e drain_unmanaged=delete           What to do with pods that no controller would recreate: fail or delete (fail)
+#   -e addon_gate_seconds=SECONDS       How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
+#   -e addon_gates_skip=rook-ceph       Ignore the gates of these add-ons, separated by commas
+#   -e daemon_set_seconds=SECONDS       How long a node's DaemonSet pods may take to become Ready again (600)
+#   -e kube_cni_client_seconds=SECONDS  Longest acceptable client wait, from 2 to 3600 (10)
+#   -e kube_cni_client_rate=N           Probe requests of each kind per second, from 1 to 10 (4)
+#   -e kube_verify_image=IMAGE          Probe pod image, for registries that lack the Kubernetes test images (agnhost)
 # It also accepts the options of verify. If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from migrate_cni.meta.yml.
 

@@ -3,22 +3,16 @@
 # etcd member.
 # Changes: The node's kubelet, certificates, static pods, etcd peer URL and host-network pods, and the load balancers. It then
 # runs site without the add-ons.
-#   --check                                Print all findings and the plan
-#   -e nodes=w1                            The node to move (required)
-#   -e allow_downtime=true                 Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
-#   -e drain_policy=POLICY                 What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
-#   -e drain_seconds=SECONDS               Timeout for draining one node (300)
-#   -e drain_wait_seconds=SECONDS          Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
-#   -e drain_unmanaged=delete              What to do with pods that no controller would recreate: fail or delete (fail)
-#   -e addon_gate_seconds=SECONDS          How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
-#   -e addon_gates_skip=rook-ceph          Ignore the gates of these add-ons, separated by commas
-#   -e daemon_set_seconds=SECONDS          How long a node's DaemonSet pods may take to become Ready again (600)
-#   -e node=w1                             Old name of nodes (required)
-#   -e move_allow_downtime=true            Old name of allow_downtime (false)
-#   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
-#   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
-#   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)
-#   -e upgrade_drain_unmanaged=delete      Old name of drain_unmanaged (fail)
+#   --check                        Print all findings and the plan
+#   -e nodes=w1                    The node to move (required)
+#   -e allow_downtime=true         Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e drain_policy=POLICY         What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
+#   -e drain_seconds=SECONDS       Timeout for draining one node (300)
+#   -e drain_wait_seconds=SECONDS  Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
+#   -e drain_unmanaged=delete      What to do with pods that no controller would recreate: fail or delete (fail)
+#   -e addon_gate_seconds=SECONDS  How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
+#   -e addon_gates_skip=rook-ceph  Ignore the gates of these add-ons, separated by commas
+#   -e daemon_set_seconds=SECONDS  How long a node's DaemonSet pods may take to become Ready again (600)
 # It also accepts the options of site and verify. First give the machine its new address, and put that into the inventory. Remove
 # the old address afterwards. If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from move_node.meta.yml.

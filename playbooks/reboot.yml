@@ -2,34 +2,27 @@
 # Drains, optionally patches, reboots and checks every kind of machine, with the same safety checks as an upgrade. etcd leadership
 # and the VIP move away first. A second run resumes an interrupted one.
 # Changes: Every machine, or every machine that you select, is taken out of service and rebooted in turn.
-#   --check                                Print all findings and the plan
-#   -e nodes=cp1,w1                        Reboot only these machines, separated by commas (all)
-#   -e reboot_only_if_needed=true          Reboot only machines on which installed updates are waiting for it (false)
-#   -e reboot_upgrade_packages=true        Upgrade the OS packages after the drain (false)
-#   -e roll_batch=N                        Number or percentage of workers to take out of service at a time (1)
-#   -e allow_downtime=true                 Accept API downtime with one control plane, one load balancer, or fewer than three etcd members (false)
-#   -e reboot_resume=false                 Skip the machines that an interrupted run has rebooted (true)
-#   -e reboot_timeout=SECONDS              How long a machine may take to reboot and become healthy (1200)
-#   -e reboot_stable_seconds=SECONDS       How long a machine must stay healthy before it returns to service (15)
-#   -e roll_pools=ingress,general          Inventory groups to process in this order, separated by commas
-#   -e roll_only=ingress                   Change only the machines in these inventory groups, separated by commas (all)
-#   -e roll_batches=MAPPING                Batch size of each inventory group, as a mapping
-#   -e roll_before_tasks=FILE              Task files to run on each machine before it is taken out of service, separated by commas
-#   -e roll_after_tasks=FILE               Task files to run on each machine after it has returned to service, separated by commas
-#   -e drain_policy=POLICY                 What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
-#   -e drain_seconds=SECONDS               Timeout for draining one node (300)
-#   -e drain_wait_seconds=SECONDS          Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
-#   -e drain_unmanaged=delete              What to do with pods that no controller would recreate: fail or delete (fail)
-#   -e addon_gate_seconds=SECONDS          How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
-#   -e addon_gates_skip=rook-ceph          Ignore the gates of these add-ons, separated by commas
-#   -e daemon_set_seconds=SECONDS          How long a node's DaemonSet pods may take to become Ready again (600)
-#   -e reboot_hosts=cp1,w1                 Old name of nodes (all)
-#   -e reboot_batch=N                      Old name of roll_batch (1)
-#   -e reboot_allow_downtime=true          Old name of allow_downtime (false)
-#   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
-#   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
-#   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)
-#   -e upgrade_drain_unmanaged=delete      Old name of drain_unmanaged (fail)
+#   --check                           Print all findings and the plan
+#   -e nodes=cp1,w1                   Reboot only these machines, separated by commas (all)
+#   -e reboot_only_if_needed=true     Reboot only machines on which installed updates are waiting for it (false)
+#   -e reboot_upgrade_packages=true   Upgrade the OS packages after the drain (false)
+#   -e roll_batch=N                   Number or percentage of workers to take out of service at a time (1)
+#   -e allow_downtime=true            Accept API downtime with one control plane, one load balancer, or fewer than three etcd members (false)
+#   -e reboot_resume=false            Skip the machines that an interrupted run has rebooted (true)
+#   -e reboot_timeout=SECONDS         How long a machine may take to reboot and become healthy (1200)
+#   -e reboot_stable_seconds=SECONDS  How long a machine must stay healthy before it returns to service (15)
+#   -e roll_pools=ingress,general     Inventory groups to process in this order, separated by commas
+#   -e roll_only=ingress              Change only the machines in these inventory groups, separated by commas (all)
+#   -e roll_batches=MAPPING           Batch size of each inventory group, as a mapping
+#   -e roll_before_tasks=FILE         Task files to run on each machine before it is taken out of service, separated by commas
+#   -e roll_after_tasks=FILE          Task files to run on each machine after it has returned to service, separated by commas
+#   -e drain_policy=POLICY            What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
+#   -e drain_seconds=SECONDS          Timeout for draining one node (300)
+#   -e drain_wait_seconds=SECONDS     Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
+#   -e drain_unmanaged=delete         What to do with pods that no controller would recreate: fail or delete (fail)
+#   -e addon_gate_seconds=SECONDS     How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
+#   -e addon_gates_skip=rook-ceph     Ignore the gates of these add-ons, separated by commas
+#   -e daemon_set_seconds=SECONDS     How long a node's DaemonSet pods may take to become Ready again (600)
 # It also accepts the options of verify.
 # `make docs` generates this comment from reboot.meta.yml.
 

@@ -10,8 +10,6 @@
 #   -e confirm=TEXT                 Confirmation text, printed by a run without this option
 #   -e restore_min_revision=N       Resume above this etcd revision, even if the clock suggests a lower one
 #   -e restore_ignore_keys=KEY,KEY  Restore even though these encryption keys are lost
-#   -e recover_lost=HOST,HOST       Old name of lost_nodes
-#   -e recover_acknowledge=TEXT     Old name of confirm
 # If the run is interrupted, run the same command again to resume. Afterwards, join the other control planes again.
 # `make docs` generates this comment from recover_quorum.meta.yml.
 

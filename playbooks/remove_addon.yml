@@ -6,7 +6,6 @@
 #   -e addon=metallb               The name of the add-on (required)
 #   -e confirm=CLUSTER             The cluster name, kube_cluster_name, as confirmation
 #   -e addon_wait_seconds=SECONDS  How long to wait for an add-on that makes no progress (600)
-#   -e addon_confirm=CLUSTER       Old name of confirm
 # If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from remove_addon.meta.yml.
 

@@ -12,7 +12,6 @@
 #   -e drain_unmanaged=delete             What to do with pods that no controller would recreate: fail or delete (fail)
 #   -e addon_gate_seconds=SECONDS         How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
 #   -e addon_gates_skip=rook-ceph         Ignore the gates of these add-ons, separated by commas
-#   -e node=cp1                           Old name of nodes (required)
 # It also accepts the options of site and verify. If the new machine has a different name, remove the old one from the inventory
 # afterwards.
 # `make docs` generates this comment from replace_node.meta.yml.

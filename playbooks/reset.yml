@@ -7,8 +7,6 @@
 #   -e confirm=CLUSTER              The cluster name, kube_cluster_name, as confirmation (required)
 #   -e reset_delete_data=true       Delete the etcd data instead of renaming it (false)
 #   -e reset_cni_files=10-own.conf  Files in /etc/cni/net.d that a custom pod network created, separated by commas
-#   -e reset_hosts=w1,w2            Old name of nodes (required)
-#   -e reset_confirm=CLUSTER        Old name of confirm (required)
 # It refuses to reset a host that is still a node or an etcd member of a running cluster; use remove_node instead. You can always
 # reset all hosts of a cluster together.
 # `make docs` generates this comment from reset.meta.yml.

@@ -15,8 +15,6 @@
 #   -e rotate_leak_days=DAYS         After a leak, list the objects that were written in this many days (30)
 #   -e allow_downtime=true           Accept API downtime on a cluster with one control plane, or with fewer than three etcd members (false)
 #   -e roll_batch=N                  Number or percentage of kubelets that restart at a time, after the first one (20%)
-#   -e rotate_allow_downtime=true    Old name of allow_downtime (false)
-#   -e rotate_batch=N                Old name of roll_batch (20%)
 # It also accepts the options of verify. If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from rotate_ca.meta.yml.
 

@@ -2,9 +2,8 @@
 # Rotates the key that encrypts Secrets at rest: adds a new key, promotes it, rewrites every encrypted object, and drops the old
 # key. The API servers restart one at a time.
 # Changes: The encryption configuration on the control planes, and the encrypted data in etcd.
-#   --check                         Print the key names and the steps
-#   -e allow_downtime=true          Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
-#   -e upgrade_allow_downtime=true  Old name of allow_downtime (false)
+#   --check                 Print the key names and the steps
+#   -e allow_downtime=true  Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
 # It also accepts the options of verify. If the run is interrupted, run the same command again to resume. On a cluster with a
 # single key, each run starts a new rotation.
 # `make docs` generates this comment from rotate_encryption_key.meta.yml.

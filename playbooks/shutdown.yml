@@ -9,7 +9,6 @@
 #   -e shutdown_timeout=SECONDS        How long a machine may take to stop (600)
 #   -e addon_gate_seconds=SECONDS      How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
 #   -e addon_gates_skip=rook-ceph      Ignore the gates of these add-ons, separated by commas
-#   -e shutdown_confirm=CLUSTER        Old name of confirm (required)
 # To return the cluster to service, power on its machines and run startup.
 # `make docs` generates this comment from shutdown.meta.yml.
 

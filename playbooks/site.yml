@@ -7,7 +7,6 @@
 #   -e roll_batch=N                Number or percentage of workers that join in parallel (100)
 #   -e addon_wait_seconds=SECONDS  How long to wait for an add-on that makes no progress (600)
 #   -e serving_deny_others=true    Deny kubelet serving certificate requests that do not match the inventory (false)
-#   -e kube_worker_batch=N         Old name of roll_batch (100)
 # It also accepts the options of verify.
 # `make docs` generates this comment from site.meta.yml.
 

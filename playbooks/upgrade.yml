@@ -25,13 +25,6 @@
 #   -e upgrade_allow_deprecated_apis=true     Continue even if clients still use APIs that the target version removes (false)
 #   -e upgrade_record_directory=DIR           Directory on the controller for the record of the run (.upgrades next to the inventory)
 #   -e upgrade_availability_file=FILE         JSON output of an availability prober, to include in the record
-#   -e upgrade_until=HOST                     Old name of roll_until
-#   -e upgrade_batch=N                        Old name of roll_batch (1)
-#   -e upgrade_allow_downtime=true            Old name of allow_downtime (false)
-#   -e upgrade_drain_policy=POLICY            Old name of drain_policy (fail)
-#   -e upgrade_drain_seconds=SECONDS          Old name of drain_seconds (300)
-#   -e upgrade_drain_wait_seconds=SECONDS     Old name of drain_wait_seconds (3600)
-#   -e upgrade_drain_unmanaged=delete         Old name of drain_unmanaged (fail)
 # It also accepts the options of verify.
 # `make docs` generates this comment from upgrade.meta.yml.
 

@@ -9,8 +9,6 @@
 #   -e verify_pods_at_once=PODS   Number of probe pods that start or stop in parallel (6)
 #   -e verify_external_name=NAME  A name outside the cluster that pods must be able to resolve
 #   -e kube_verify_image=IMAGE    Probe pod image, for registries that lack the Kubernetes test images (agnhost)
-#   -e verify_output=json         Old name of output (table)
-#   -e verify_output_file=FILE    Old name of output_file
 # `make docs` generates this comment from verify.meta.yml.
 
 - name: Start

@@ -340,9 +340,11 @@ def _wrapped(text: str) -> list[str]:
 
 
 def usage_comment(one: Playbook) -> str:
-    """Return the comment for the top of a playbook. Each option gets one line, with its first sentence and default."""
+    """Return the comment for the top of a playbook. Each current option gets its first sentence and its default."""
     usage = {"--check": one.check} if one.check else {}
     for option in one.options:
+        if option.alias_of:
+            continue
         default = "required" if option.is_required else option.default
         sentence = option.text.split(". ")[0].rstrip(".")
         usage[f"-e {option.name}={option.value}"] = f"{sentence} ({default})" if default else sentence

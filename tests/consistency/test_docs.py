@@ -5,9 +5,11 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+import pytest
+
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from docs import generate
-from docs.reference import figures, playbooks, variables
+from docs.reference import figures, indexes, playbooks, variables
 from tests.consistency import pages
 from tests.consistency.pages import DOCUMENTS, MANUAL
 from tests.consistency.repo import ROLES, ROOT, where
@@ -19,6 +21,20 @@ DOCS = ROOT / "docs"
 @rule(generate.PAGES)
 def test_generated_pages_are_fresh(name: str) -> None:
     assert (DOCS / name).read_text() == generate.PAGES[name](), f"docs/{name} is stale: run `make docs`"
+
+
+@rule(generate.INDEXES)
+def test_index_pages_are_fresh(name: str) -> None:
+    text = (ROOT / name / "README.md").read_text()
+    assert text == generate.INDEXES[name](), f"{name}/README.md is stale: run `make docs`"
+
+
+def test_a_directory_without_a_purpose_and_a_purpose_without_a_directory_are_refused(tmp_path: Path) -> None:
+    for name in ("known/a.py", "new/inner/b.yml", "removed/__pycache__/c.pyc"):
+        (tmp_path / name).parent.mkdir(parents=True)
+        (tmp_path / name).touch()
+    with pytest.raises(LookupError, match="Add or remove new, removed under"):
+        indexes.directory_rows(tmp_path, {"known": "Stays", "removed": "Is gone"}, tmp_path)
 
 
 @rule(generate.TABLES)

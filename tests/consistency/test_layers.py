@@ -6,25 +6,14 @@ import ast
 from importlib.util import resolve_name
 from pathlib import Path
 
+from docs.reference.indexes import layers
 from tests.consistency.repo import ROOT
 from tests.consistency.rules import rule
 
 BASE = "ansible_collections.quorum.kubeadm.plugins.module_utils"
 UTILS = ROOT / "plugins" / "module_utils"
 # Lowest level first. A package may import itself and lower levels; "" is errors.py.
-LEVELS = (
-    ("",),
-    ("common",),
-    ("load_balancer",),
-    ("host", "kube", "releases"),
-    ("addons", "etcd", "firewall", "kubeadm", "pod_network", "run_lock", "software"),
-    ("site",),
-    ("operation",),
-    ("certificates", "defrag", "encryption", "reset", "snapshot", "verify"),
-    ("backup", "core_addons", "preflight", "removal", "repair", "status", "support", "upgrade"),
-    ("ca_rotation", "drift", "drills", "endpoint", "monitoring", "move", "power", "restore"),
-    ("adoption", "compare", "interrupted", "reconcile"),
-)
+LEVELS = (("",), *layers())
 LEVEL = {package: level for level, packages in enumerate(LEVELS) for package in packages}
 
 
