@@ -16,7 +16,9 @@ argument_specs:
     imports: [verify]
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.migrate_cni -i INVENTORY
-    option_sets: [roll, drain, drain_aliases, gates, daemon_sets, probes]
+    option_sets: [drain, drain_aliases, gates, daemon_sets, probes]
+    # It drains several control planes at once, so their API servers and etcd members must keep running.
+    unused_options: [roll_drained_tasks]
     options:
       roll_until:
         default_text: all
@@ -24,3 +26,8 @@ argument_specs:
       roll_batch:
         description: Number or percentage of nodes to migrate at a time.
         aliases: [migrate_batch]
+      roll_pools: {}
+      roll_only: {}
+      roll_batches: {}
+      roll_before_tasks: {}
+      roll_after_tasks: {}

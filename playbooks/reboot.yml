@@ -15,6 +15,7 @@
 #   -e roll_only=ingress              Change only the machines in these inventory groups, separated by commas (all)
 #   -e roll_batches=MAPPING           Batch size of each inventory group, as a mapping
 #   -e roll_before_tasks=FILE         Task files to run on each machine before it is taken out of service, separated by commas
+#   -e roll_drained_tasks=FILE        Task files to run on each machine while it is out of service, separated by commas
 #   -e roll_after_tasks=FILE          Task files to run on each machine after it has returned to service, separated by commas
 #   -e drain_policy=POLICY            What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
 #   -e drain_seconds=SECONDS          Timeout for draining one node (300)

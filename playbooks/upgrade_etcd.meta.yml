@@ -23,4 +23,5 @@ argument_specs:
         description: Upgrade only the members in these inventory groups, separated by commas.
         metavar: zone_a
       roll_before_tasks: {}
+      roll_drained_tasks: {}
       roll_after_tasks: {}

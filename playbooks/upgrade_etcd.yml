@@ -2,10 +2,11 @@
 # Upgrades external etcd members to the version pinned for kube_version, one at a time, with the leader last. Run it before
 # upgrade, because a newer etcd works with an older Kubernetes. upgrade handles stacked members itself.
 # Changes: Members that run a different version.
-#   -e kube_version=VERSION    Target Kubernetes version (from the inventory)
-#   -e roll_only=zone_a        Upgrade only the members in these inventory groups, separated by commas (all)
-#   -e roll_before_tasks=FILE  Task files to run on each machine before it is taken out of service, separated by commas
-#   -e roll_after_tasks=FILE   Task files to run on each machine after it has returned to service, separated by commas
+#   -e kube_version=VERSION     Target Kubernetes version (from the inventory)
+#   -e roll_only=zone_a         Upgrade only the members in these inventory groups, separated by commas (all)
+#   -e roll_before_tasks=FILE   Task files to run on each machine before it is taken out of service, separated by commas
+#   -e roll_drained_tasks=FILE  Task files to run on each machine while it is out of service, separated by commas
+#   -e roll_after_tasks=FILE    Task files to run on each machine after it has returned to service, separated by commas
 # It also accepts the options of verify.
 # `make docs` generates this comment from upgrade_etcd.meta.yml.
 

@@ -24,6 +24,11 @@ options:
     type: list
     elements: str
     metavar: FILE
+  roll_drained_tasks:
+    description: Task files to run on each machine while it is out of service, separated by commas.
+    type: list
+    elements: str
+    metavar: FILE
   roll_after_tasks:
     description: Task files to run on each machine after it has returned to service, separated by commas.
     type: list

@@ -30,6 +30,7 @@ LATE = {
     "Report | Fail if the result is not as expected": OUTCOME,
     "Role | Refuse to run outside the playbooks": "no playbook runs it",
     "join | Report both errors": OUTCOME,
+    "service | drained_tasks | Stop because a task failed": OUTCOME,
     "service | task_files | Stop because a task failed": OUTCOME,
     "watched | Stop if clients are already waiting": MEASURED,
 }

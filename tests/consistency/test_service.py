@@ -34,7 +34,7 @@ def test_one_file_drains_nodes() -> None:
 
 
 def test_one_file_drains_api_servers_and_one_enables_them() -> None:
-    assert files_with(lambda task: runs(task, "kube_lb", "drain")) == {SERVICE + "leave.yml"}
+    assert files_with(lambda task: runs(task, "kube_lb", "drain")) == {SERVICE + "withdraw.yml"}
     assert files_with(lambda task: runs(task, "kube_lb", "restore")) == {SERVICE + "return.yml"}
 
 

@@ -10,6 +10,7 @@
       batches: "{{ lookup('quorum.kubeadm.option', 'roll_batches', default=omit) }}"
       batch: "{{ roll_default_batch | default(omit) }}"
       before_tasks: "{{ lookup('quorum.kubeadm.option', 'roll_before_tasks', default=omit) }}"
+      drained_tasks: "{{ lookup('quorum.kubeadm.option', 'roll_drained_tasks', default=omit) }}"
       after_tasks: "{{ lookup('quorum.kubeadm.option', 'roll_after_tasks', default=omit) }}"
   register: __roll_options
   any_errors_fatal: true
@@ -24,7 +25,7 @@
         apply:
           tags: [never]
           when: false # for tasks whose own tags override `never`
-      loop: "{{ __roll_options.before_tasks + __roll_options.after_tasks }}"
+      loop: "{{ __roll_options.before_tasks + __roll_options.drained_tasks + __roll_options.after_tasks }}"
       loop_control:
         loop_var: __roll_task_file
 

@@ -66,46 +66,12 @@
       ansible.builtin.include_tasks: "../{{ service_after_drain }}.yml"
       when: service_after_drain | default('') is truthy
 
-    # A drain can take an hour, during which another machine may have failed.
-    - name: service | leave | Check again that it is safe to stop the machine
-      ansible.builtin.include_tasks: safety_checks.yml
-      when: __service.has_checks and (__service.drains or service_after_drain | default('') is truthy)
+    - name: service | leave | Withdraw the machine from HAProxy, etcd's leadership and the VIP
+      ansible.builtin.import_tasks: withdraw.yml
 
-    - name: service | leave | Drain the API server in HAProxy
-      ansible.builtin.include_role:
-        name: quorum.kubeadm.kube_lb
-        tasks_from: drain
-        apply:
-          delegate_to: "{{ __service_balancer }}"
-        rolespec_validate: false
-      vars:
-        kube_lb_server: "{{ inventory_hostname }}"
-        # A removal does not stop the API server before its etcd member, so requests on open connections would hang.
-        kube_lb_close_sessions: "{{ inventory_hostname in __cluster.leaving }}"
-      loop: "{{ __service.drain_on }}"
-      loop_control:
-        loop_var: __service_balancer
-
-    - name: service | leave | Transfer etcd leadership to another member
-      quorum.kubeadm.etcd_maintenance:
-        action: move_leader
-        away_from: "{{ service_etcd_member | default(inventory_hostname) }}"
-        endpoints: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
-      register: __service_step
-      when: __service.moves_leader
-
-    - name: service | leave | Check that etcd is ready to lose the member
-      quorum.kubeadm.etcd_gate:
-        action: restart
-        name: "{{ service_etcd_member | default(inventory_hostname) }}"
-        endpoints: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
-        allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
-        wait_seconds: 60
-      register: __service_step
-      when: __service.moves_leader
-
-    - name: service | leave | Move the VIP away
-      ansible.builtin.import_tasks: release_vip.yml
+    - name: service | leave | Run roll_drained_tasks
+      ansible.builtin.include_tasks: drained_tasks.yml
+      when: __roll_options.drained_tasks | default([]) is truthy
   rescue:
     - name: service | leave | Put the machine back, and stop
       ansible.builtin.include_tasks: abort.yml

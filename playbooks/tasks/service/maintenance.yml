@@ -6,6 +6,6 @@
     name: maintenance_plan
     args:
       cluster: "{{ __cluster.layout }}"
-      stops: "{{ service_stops }}"
+      stops: "{{ service_stops + __roll_options.stops | default([]) }}"
       balancers: "{{ service_balancers | default(omit) }}"
   register: __service

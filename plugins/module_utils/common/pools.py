@@ -14,6 +14,12 @@ from .text_tables import host_list
 
 # A number of hosts, a percentage, or a list of these whose last entry repeats, as in the play keyword `serial`.
 BatchSize = Union[int, str, Sequence[Union[int, str]]]
+# The task files of HostRollOptions in the order in which they run, each with its words in the plan.
+TASK_STAGES = {
+    "before_tasks": "Before each of",
+    "drained_tasks": "While out of service, on each of",
+    "after_tasks": "After each of",
+}
 
 
 @dataclass(frozen=True)
@@ -30,6 +36,7 @@ class HostRollOptions:
     batch: BatchSize = 1
     before_tasks: tuple[str, ...] = ()
     after_tasks: tuple[str, ...] = ()
+    drained_tasks: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -69,13 +76,11 @@ class Pools:
 
     def _task_file_lines(self, hosts: Sequence[str]) -> list[str]:
         lines = []
-        files: dict[tuple[str, tuple[str, ...]], list[str]] = {}
-        for name in hosts:
-            own = self._options(name)
-            files.setdefault(("Before", own.before_tasks), []).append(name)
-            files.setdefault(("After", own.after_tasks), []).append(name)
-        for (when, paths), names in sorted(files.items(), key=lambda item: item[0][0] == "After"):
-            lines += [f"{when} each of {host_list(names)}: {', '.join(paths)}"] if paths else []
+        for stage, when in TASK_STAGES.items():
+            files: dict[tuple[str, ...], list[str]] = {}
+            for name in hosts:
+                files.setdefault(getattr(self._options(name), stage), []).append(name)
+            lines += [f"{when} {host_list(names)}: {', '.join(paths)}" for paths, names in files.items() if paths]
         if self.pending:
             lines.append(f"An earlier run did not complete roll_after_tasks on: {host_list(self.pending)}")
         return lines

@@ -19,7 +19,15 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 
 PENDING_FILE = paths.AFTER_TASKS_DUE
 # The playbook options that tasks/roll/options.yml reads.
-POOL_OPTIONS = ("roll_pools", "roll_only", "roll_batch", "roll_batches", "roll_before_tasks", "roll_after_tasks")
+POOL_OPTIONS = (
+    "roll_pools",
+    "roll_only",
+    "roll_batch",
+    "roll_batches",
+    "roll_before_tasks",
+    "roll_drained_tasks",
+    "roll_after_tasks",
+)
 PLAY_KEYS = {"hosts", "import_playbook", "ansible.builtin.import_playbook"}
 
 
@@ -100,7 +108,12 @@ def read_pools(hosts: Iterable[str], task_vars: Mapping[str, Any]) -> Pools:
         tuple(Pool(name, members, batches[name]) for name, members in sized.items()),
         selected if only else None,
         {
-            name: HostRollOptions(result["batch"], tuple(result["before_tasks"]), tuple(result["after_tasks"]))
+            name: HostRollOptions(
+                result["batch"],
+                before_tasks=tuple(result["before_tasks"]),
+                after_tasks=tuple(result["after_tasks"]),
+                drained_tasks=tuple(result["drained_tasks"]),
+            )
             for name, result in results.items()
         },
         frozenset(name for name in results if _is_pending(result_of(hostvars[name], [ROLL_PENDING]))),

@@ -11,6 +11,7 @@ Options:
     batches: The batch size of each inventory group.
     batch: The host's batch size, unless `batches` has one for its pool.
     before_tasks: Task files on the controller to run before the host is changed.
+    drained_tasks: Task files on the controller to run while the host is out of service.
     after_tasks: Task files on the controller to run after the host has returned to service.
 
 Results:
@@ -19,7 +20,9 @@ Results:
     batches: The value of `batches`.
     batch: The value of `batch`.
     before_tasks: The absolute paths of `before_tasks`.
+    drained_tasks: The absolute paths of `drained_tasks`. Empty in a playbook without that option.
     after_tasks: The absolute paths of `after_tasks`.
+    stops: What `drained_tasks` may stop, in addition to the operation's `service_stops`.
     pending_file: The file on the host that exists until `after_tasks` have succeeded.
 """
 
@@ -31,7 +34,10 @@ from typing import Any
 from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.maintenance import API_SERVER, ETCD, PODS, VIP
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_values import running_playbook
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import (
     PENDING_FILE,
     task_files,
@@ -43,6 +49,7 @@ SPEC: dict[str, Any] = {
     "batches": {"type": "dict", "default": {}},
     "batch": {"type": "raw", "default": 1},
     "before_tasks": {"type": "raw"},
+    "drained_tasks": {"type": "raw"},
     "after_tasks": {"type": "raw"},
 }
 
@@ -50,14 +57,19 @@ SPEC: dict[str, Any] = {
 class Step(PlanAction):
     SPEC = SPEC
 
-    def plan(self, options: dict[str, Any], _task_vars: Mapping[str, Any]) -> dict[str, Any]:
+    def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
+        # An inventory may set the option for other playbooks.
+        is_accepted = running_playbook(task_vars) in specs.playbooks_with("roll_drained_tasks")
+        drained = task_files("roll_drained_tasks", options["drained_tasks"], self._load) if is_accepted else []
         return {
             "pools": as_names(options["pools"]),
             "only": as_names(options["only"]),
             "batches": options["batches"],
             "batch": options["batch"],
             "before_tasks": task_files("roll_before_tasks", options["before_tasks"], self._load),
+            "drained_tasks": drained,
             "after_tasks": task_files("roll_after_tasks", options["after_tasks"], self._load),
+            "stops": [PODS, API_SERVER, ETCD, VIP] if drained else [],
             "pending_file": PENDING_FILE,
         }
 

@@ -33,7 +33,8 @@ GROUPS = {
 
 
 def pools_of(own: dict[str, dict[str, Any]] | None = None, pending: str = "", **options: Any) -> Pools:
-    unset = {"pools": [], "only": [], "batches": {}, "batch": 1, "before_tasks": [], "after_tasks": []}
+    stages = {"before_tasks": [], "drained_tasks": [], "after_tasks": []}
+    unset = {"pools": [], "only": [], "batches": {}, "batch": 1, **stages}
     hostvars = {
         name: {
             ROLL_OPTIONS: unset | options | (own or {}).get(name, {}),
