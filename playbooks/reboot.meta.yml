@@ -31,6 +31,8 @@ argument_specs:
         description: Upgrade the OS packages after the drain. Kubernetes and containerd keep their versions.
         type: bool
         default: false
+      roll_until:
+        description: Stop after this machine. The same command without it continues with the others.
       roll_batch:
         aliases: [reboot_batch]
       allow_downtime:

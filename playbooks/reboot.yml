@@ -6,6 +6,7 @@
 #   -e nodes=cp1,w1                   Reboot only these machines, separated by commas (all)
 #   -e reboot_only_if_needed=true     Reboot only machines on which installed updates are waiting for it (false)
 #   -e reboot_upgrade_packages=true   Upgrade the OS packages after the drain (false)
+#   -e roll_until=HOST                Stop after this machine
 #   -e roll_batch=N                   Number or percentage of workers to take out of service at a time (1)
 #   -e allow_downtime=true            Accept API downtime with one control plane, one load balancer, or fewer than three etcd members (false)
 #   -e reboot_resume=false            Skip the machines that an interrupted run has rebooted (true)
@@ -41,8 +42,8 @@
       only_if_needed: "{{ lookup('quorum.kubeadm.option', 'reboot_only_if_needed') }}"
       upgrade_packages: "{{ lookup('quorum.kubeadm.option', 'reboot_upgrade_packages') }}"
       resume: "{{ lookup('quorum.kubeadm.option', 'reboot_resume') }}"
+      stable_seconds: "{{ lookup('quorum.kubeadm.option', 'reboot_stable_seconds') }}"
     inspect_operation: power
-    inspect_balancers: false
     power_reboot_reasons: true
     power_updates: "{{ lookup('quorum.kubeadm.option', 'reboot_upgrade_packages') }}"
 
@@ -67,7 +68,7 @@
   ansible.builtin.import_playbook: verify.yml
   vars:
     __imported: true
-    verify_skipped: "{{ groups['kube_reboot_recorded'] is undefined }}"
+    verify_skipped: "{{ groups['kube_reboot_recorded'] is undefined and groups['kube_roll'] is undefined }}"
     verify_running_version: true
 
 # Until now, a second run has to know that these machines were rebooted.

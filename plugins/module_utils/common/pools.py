@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import cached_property
 from itertools import groupby
 from typing import Union
 
@@ -58,8 +59,17 @@ class Pools:
 
     def arrange(self, hosts: Sequence[str], unfinished: Collection[str] = ()) -> tuple[list[str], list[str]]:
         """Like `select`, with unfinished hosts first, and then pool by pool."""
+        return self.select(self.in_order(hosts, unfinished), unfinished)
+
+    def in_order(self, hosts: Sequence[str], unfinished: Collection[str] = ()) -> list[str]:
+        """Unfinished hosts first, and then pool by pool."""
         started = {*unfinished, *self.pending}
-        return self.select(sorted(hosts, key=lambda name: (name not in started, self._position(name))), unfinished)
+        return sorted(hosts, key=lambda name: (name not in started, self._position(name)))
+
+    @property
+    def has_batch_sizes(self) -> bool:
+        """Whether roll_batch or roll_batches differs from its default."""
+        return bool(self.sized) or any(str(own.batch) != "1" for own in self.options.values())
 
     def serial(self, hosts: Sequence[str]) -> list[int]:
         """The value of the play keyword `serial` for these hosts, in this order."""
@@ -89,8 +99,12 @@ class Pools:
         return self.options.get(host) or HostRollOptions()
 
     def _sized_pool(self, host: str) -> Pool | None:
-        found = [pool for pool in self.sized if host in pool.hosts]
-        return min(found, key=lambda pool: batch_sizes(pool.batch, len(pool.hosts))[0], default=None)
+        return next((pool for pool in self._smallest_first if host in pool.hosts), None)
+
+    @cached_property
+    def _smallest_first(self) -> list[Pool]:
+        pools = [pool for pool in self.sized if pool.hosts]
+        return sorted(pools, key=lambda pool: batch_sizes(pool.batch, len(pool.hosts))[0])
 
     def _position(self, host: str) -> tuple[int, int]:
         ordered = next((number for number, pool in enumerate(self.pools) if host in pool.hosts), len(self.pools))
@@ -119,8 +133,10 @@ def batch_sizes(batch: BatchSize, total: int) -> list[int]:
     """Divide `total` hosts as `serial` does: a percentage is rounded down to at least one host, and 0 means all."""
     steps = [batch] if isinstance(batch, (int, str)) else list(batch) or [0]
     sizes: list[int] = []
-    while (left := total - sum(sizes)) > 0:
+    left = total
+    while left > 0:
         step = str(steps[min(len(sizes), len(steps) - 1)]).strip()
         size = max(int(step[:-1]) * total // 100, 1) if step.endswith("%") else int(step) or left
         sizes.append(min(size, left))
+        left -= size
     return sizes

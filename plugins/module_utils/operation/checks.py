@@ -9,12 +9,23 @@ may be unhealthy.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from ..common.findings import Finding, fatal, warning
 from ..common.lost_machine import reach_or, remove_first, replace_first, replace_or_remove
-from ..common.next_steps import CONTROLLER, OR, THEN_RERUN, Manual, NextStep, Playbook, Rerun, Shell, Wait
+from ..common.next_steps import (
+    CONTROLLER,
+    OR,
+    THEN_RERUN,
+    Manual,
+    NextStep,
+    Playbook,
+    Rerun,
+    Shell,
+    UnsetVariable,
+    Wait,
+)
 from ..common.text_tables import host_list
 from ..etcd.membership_plan import quorum_summary
 from ..etcd.quorum import Cluster, check_restart
@@ -85,9 +96,18 @@ def check_api(snapshot: Snapshot) -> Iterator[Finding]:
         yield fatal("", "api", found, NextStep(NextStep(Wait("the API is back"), OR, ", or fix it"), ", ", AGAIN))
 
 
-def check_until(until: str, names: Sequence[str]) -> Iterator[Finding]:
+def check_until(until: str, names: Sequence[str], selected: Collection[str]) -> Iterator[Finding]:
     if until and until not in names:
-        yield fatal("", "until", f'roll_until is "{until}", which is not a node', f"Use one of {', '.join(names)}")
+        found = f'roll_until is "{until}", which this playbook does not change'
+        yield fatal("", "until", found, f"Use one of {host_list(names)}")
+    elif until and until not in selected:
+        step = NextStep(
+            Rerun(roll_until="NODE").saying("Name a selected machine"),
+            OR,
+            ", or ",
+            UnsetVariable("roll_until").saying("remove roll_until"),
+        )
+        yield fatal("", "until", f"roll_until is {until}, which nodes or roll_only leaves out", step)
 
 
 def resumed(name: str, state: str = "it is out of service") -> Finding:
@@ -96,8 +116,19 @@ def resumed(name: str, state: str = "it is out of service") -> Finding:
     )
 
 
-def check_nodes(snapshot: Snapshot, unfinished: Collection[str]) -> Iterator[Finding]:
-    """Every node must be Ready, and every API server must respond."""
+def check_interruptions(snapshot: Snapshot, unfinished: Mapping[str, str], hosts: Collection[str]) -> Iterator[Finding]:
+    """unfinished: the state of each machine that the operation would continue with. hosts: those of this run."""
+    for machine in snapshot.machines:
+        name = machine.name
+        if name in hosts and name in unfinished:
+            yield resumed(name, unfinished[name])
+        elif name not in hosts and (name in unfinished or snapshot.is_out_of_service(machine)):
+            found = "an earlier run was interrupted here, and this run leaves it out of service"
+            yield warning(name, "resume", found, "Complete the interrupted run")
+
+
+def check_nodes(snapshot: Snapshot, unfinished: Collection[str], needed: Collection[str]) -> Iterator[Finding]:
+    """Every node that the run needs must be Ready, and every API server must respond."""
     for machine in snapshot.nodes:
         name = machine.name
         if machine.node is None or name in unfinished:
@@ -108,11 +139,12 @@ def check_nodes(snapshot: Snapshot, unfinished: Collection[str]) -> Iterator[Fin
                 Shell(f"kubectl describe node {name}", CONTROLLER),
                 " and ",
                 Manual("fix it"),
-                ", ",
-                AGAIN,
             )
-            yield fatal(name, "ready", "the node is not Ready", step)
-        elif CONTROL_PLANE in machine.roles and not snapshot.api.versions.get(name):
+            if name in needed:
+                yield fatal(name, "ready", "the node is not Ready", NextStep(step, ", ", AGAIN))
+            else:
+                yield warning(name, "ready", "the node is not Ready", NextStep(step, ". This run does not need it"))
+        elif snapshot.api.versions.get(name) == "":
             step = NextStep(
                 "Find the cause with ", Shell("journalctl -u kubelet"), " and ", Manual("fix it"), ", ", AGAIN
             )
@@ -124,10 +156,14 @@ def _is_idle(snapshot: Snapshot, machine: Machine) -> bool:
     return serves_only_clients(snapshot, machine) and "haproxy" not in machine.facts.origin.running
 
 
-def check_balancers(snapshot: Snapshot, unfinished: Collection[str]) -> Iterator[Finding]:
-    """Every HAProxy must have every API server in service."""
+def check_balancers(
+    snapshot: Snapshot, unfinished: Collection[str], restarted: Collection[str] = ()
+) -> Iterator[Finding]:
+    """Every HAProxy must have every API server in service. restarted: load balancers that the run repairs first."""
     control_planes = [machine.name for machine in snapshot.having(CONTROL_PLANE) if machine.node]
     for balancer in snapshot.balancers:
+        if balancer.name in restarted:
+            continue
         if balancer.problem:
             step = NextStep(
                 "Run ",

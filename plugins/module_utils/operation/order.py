@@ -64,14 +64,15 @@ class RollOrder:
 def select(names: Sequence[str], selection: Sequence[str] | None, pools: Pools) -> list[str]:
     """The names that the options `nodes` and `roll_only` select. A mistake never selects more than was meant."""
     given = ("all",) if selection is None else selection
-    unknown = [name for name in given if name != "all" and name.removeprefix("!") not in names]
+    known, entries = set(names), set(given)
+    unknown = [name for name in given if name != "all" and name.removeprefix("!") not in known]
     named = {name for name in given if not name.startswith("!")}
     everything = "all" in named or (bool(given) and not named)
-    chosen = [name for name in names if (everything or name in named) and f"!{name}" not in given]
+    chosen = [name for name in names if (everything or name in named) and f"!{name}" not in entries]
     chosen = _within_pools(chosen, named, pools)
     if unknown or not chosen:
         raise InputError(
-            "-e nodes has a host that is not in this cluster" if unknown else "No machine is selected",
+            "-e nodes has a host that this playbook does not change" if unknown else "No machine is selected",
             where="nodes",
             found=", ".join(repr(name[:80]) for name in unknown or given) or "an empty value",
             next_step=NextStep(
@@ -118,10 +119,9 @@ def roll_order(
     machines: Sequence[Machine], etcd: Cluster, vip: str, pools: Pools, first: Sequence[Collection[str]] = ()
 ) -> RollOrder:
     """Only machines that are nothing but workers, and are not in `first`, share a batch."""
-    urgent = {name for names in first for name in names}
-    batched = {machine.name for machine in machines if machine.roles == (WORKER,)} - urgent
+    batched = {machine.name for machine in machines if machine.roles == (WORKER,)}.difference(*first)
     ordered = in_turn(machines, etcd, vip, first)
-    workers = pools.arrange([name for name in ordered if name in batched])[0]
+    workers = pools.in_order([name for name in ordered if name in batched])
     return RollOrder(tuple(name for name in ordered if name not in batched), tuple(workers), pools)
 
 

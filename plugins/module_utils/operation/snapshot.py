@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, fields, replace
 from datetime import datetime
 from functools import cached_property
@@ -199,9 +199,9 @@ class ClusterSnapshot(Generic[MachineT_co]):
         roles = {machine.name: machine.roles for machine in self.machines}
         return Topology(roles, self.names(CONTROL_PLANE), self.names(ETCD), self.names(BALANCER))
 
-    def maintenance(self, name: str) -> Maintenance:
-        """The steps that tasks/service/ will take to stop this whole machine."""
-        return plan_maintenance(self._topology, name, [MACHINE], self._topology.load_balancers)
+    def maintenance(self, name: str, stops: Collection[str] = (MACHINE,)) -> Maintenance:
+        """The steps that tasks/service/ will take to stop these parts of a machine."""
+        return plan_maintenance(self._topology, name, stops, self._topology.load_balancers)
 
     def drained_on(self, name: str) -> tuple[str, ...]:
         """The load balancers on which this control plane was taken out of service."""

@@ -1,50 +1,53 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Check that the selected machines can be rebooted without an outage. Pure."""
+"""The checks that a reboot adds to the common ones. Pure."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, NextStep, Playbook, Rerun, Shell, Wait, read_step
-from ..operation import checks as shared
 from ..operation.checks import AGAIN, is_essential
+from ..operation.schedule import OUT_OF_SERVICE, Roll
 from ..operation.snapshot import BALANCER, CONTROL_PLANE, MONITOR
 from ..site import foreign_vip
 from .machines import PoweredCluster, PoweredMachine, boot_problems, foreign_cordon, invalid_certificates
 from .reboot_needed import INSTALL_PLUGIN
-from .reboot_order import RebootOrder, RebootRequest, has_updates, is_out_of_service
+from .reboot_order import RebootRequest, has_updates, is_out_of_service
 from .record import SHUTDOWN
 from .vip_handover import KEEPALIVED
 
-NOUN = "reboot"
-
 
 def ailment(machine: PoweredMachine, cluster: PoweredCluster) -> str:
-    """The problem of a machine that responds, or ""."""
+    """The problems of a machine that responds, or ""."""
+    return ", ".join([*_host_problems(machine, cluster), *_cluster_problems(machine, cluster)])
+
+
+def _host_problems(machine: PoweredMachine, cluster: PoweredCluster) -> list[str]:
     problems = [
         f"{name} is {unit.active}" for name, unit in sorted(machine.services.items()) if unit.active != "active"
     ]
-    if machine.node and not machine.node.ready:
-        problems.append("the node is not Ready")
     if any(member.name == machine.name and not member.healthy for member in cluster.etcd.members):
         problems.append("its etcd member is unhealthy")
-    planes = len(cluster.having(CONTROL_PLANE))
-    if BALANCER in machine.roles and not problems and planes and not machine.backends_up:
+    if BALANCER in machine.roles and not problems and not machine.backends_up and cluster.having(CONTROL_PLANE):
         problems.append("its HAProxy has no API server in service")
-    return ", ".join(problems)
+    return problems
 
 
-def _unreachable(machine: PoweredMachine, cluster: PoweredCluster, order: RebootOrder) -> Finding:
-    found = f"cannot read its state: {machine.problem}"
-    if machine.name not in order.selected and not is_essential(cluster, machine):
-        return warning(machine.name, "unreachable", found, "Repair or remove it. This run does not need it")
-    step = NextStep(
-        "If an interrupted run was rebooting it, ", Wait("it is back"), OR, ". Otherwise repair or remove it, ", AGAIN
-    )
-    return fatal(machine.name, "unreachable", found, step)
+def _cluster_problems(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[str]:
+    """The problems that the common checks report, unless the operator has named the machine."""
+    if machine.node and not machine.node.ready:
+        yield "the node is not Ready"
+    elif machine.node and cluster.api.versions.get(machine.name) == "":
+        yield "its API server does not respond"
+    for balancer in cluster.balancers:
+        failing = {name for name, backend in balancer.backends.items() if not backend.up and not backend.drained}
+        if balancer.name == machine.name and (balancer.problem or failing):
+            yield "its HAProxy does not reach every API server"
+        elif machine.name in failing:
+            yield f"it fails the health check of {balancer.name}"
 
 
 def _keepalived(machine: PoweredMachine) -> str:
@@ -53,33 +56,57 @@ def _keepalived(machine: PoweredMachine) -> str:
     return service.active if service else ""
 
 
-def _interrupted(machine: PoweredMachine, cluster: PoweredCluster) -> Finding:
-    """A run that is refused continues with nothing, so it must not leave the operator waiting without a VIP."""
-    found = "an earlier run was interrupted here"
-    serving = [other for other in cluster.responding if _keepalived(other) == "active" and other.backends_up]
-    if _keepalived(machine) in ("", "active") or serving:
-        return warning(machine.name, "resume", found, "Nothing: this run continues with it")
-    found += ", its keepalived is stopped, and no other load balancer is known to serve the VIP"
-    step = NextStep("Run ", Shell("systemctl start keepalived", machine.name), " there")
-    return warning(machine.name, "resume", found, step)
+def _holds_back_vip(machine: PoweredMachine, cluster: PoweredCluster) -> bool:
+    if _keepalived(machine) in ("", "active"):
+        return False
+    return not any(_keepalived(other) == "active" and other.backends_up for other in cluster.responding)
+
+
+def interruptions(cluster: PoweredCluster) -> dict[str, str]:
+    """The state of each machine that an earlier reboot has left out of service."""
+    no_vip = "its keepalived is stopped, and no other load balancer is known to serve the VIP"
+    return {
+        machine.name: no_vip if _holds_back_vip(machine, cluster) else OUT_OF_SERVICE
+        for machine in cluster.responding
+        if is_out_of_service(machine)
+    }
+
+
+def _repair_or_reboot(name: str) -> NextStep:
+    return NextStep("Repair it first", OR, ". To reboot it as it is, add ", Rerun(nodes=name))
+
+
+def advice(cluster: PoweredCluster, roll: Roll) -> dict[tuple[str, str], str]:
+    """The next steps that replace those of the common findings."""
+    steps: dict[tuple[str, str], str] = {}
+    hosts = set(roll.order.hosts)
+    for machine in cluster.machines:
+        name = machine.name
+        if machine.problem and (name in hosts or is_essential(cluster, machine)):
+            wait = NextStep("If an interrupted run was rebooting it, ", Wait("it is back"))
+            steps[name, "unreachable"] = NextStep(wait, OR, ". Otherwise repair or remove it, ", AGAIN)
+        elif is_out_of_service(machine) and _holds_back_vip(machine, cluster):
+            # A run that is refused continues with nothing, so it must not leave the operator waiting without a VIP.
+            steps[name, "resume"] = NextStep("Run ", Shell("systemctl start keepalived", name), " there")
+        elif machine.node and not machine.is_ready:
+            steps[name, "ready"] = _repair_or_reboot(name)
+    return steps
 
 
 def _condition(
-    machine: PoweredMachine, cluster: PoweredCluster, request: RebootRequest, order: RebootOrder
+    machine: PoweredMachine, cluster: PoweredCluster, rebooting: Collection[str], repairs: Collection[str]
 ) -> Iterator[Finding]:
-    name, problem = machine.name, ailment(machine, cluster)
+    name = machine.name
     if machine.record.stage == SHUTDOWN:
         step = NextStep(Playbook("startup"))
         yield fatal(name, "shutdown", "it has not returned to service since a shutdown", step)
-    elif is_out_of_service(machine):
-        yield _interrupted(machine, cluster)
-    elif problem and name in order.rebooting and name in (request.nodes or ()):
-        yield warning(name, "health", problem, "Nothing: you named it, so it is rebooted first")
-    elif problem and order.rebooting:
-        level = fatal if name in order.rebooting or is_essential(cluster, machine) else warning
-        yield level(
-            name, "health", problem, NextStep("Repair it first", OR, ". To reboot it as it is, add ", Rerun(nodes=name))
-        )
+    elif is_out_of_service(machine) or not rebooting:
+        return
+    elif name in repairs:
+        yield warning(name, "health", ailment(machine, cluster), "Nothing: you named it, so it is rebooted first")
+    elif problems := _host_problems(machine, cluster):
+        level = fatal if name in rebooting or is_essential(cluster, machine) else warning
+        yield level(name, "health", ", ".join(problems), _repair_or_reboot(name))
 
 
 def _rebootable(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Finding]:
@@ -89,15 +116,14 @@ def _rebootable(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Fi
             "Run the playbook from another machine", OR, ", or leave this one out: ", Rerun(nodes=f"!{name}")
         )
         yield fatal(name, "controller", "Ansible runs on this machine, so its reboot would kill the run", step)
-    yield from shared.check_joined(cluster, machine)
     if machine.is_cordoned_by_a_playbook and not is_out_of_service(machine) and machine.record.stage != SHUTDOWN:
         yield foreign_cordon(machine)
     yield from boot_problems(machine)
     yield from invalid_certificates(machine, cluster.now)
 
 
-def _updates(machine: PoweredMachine, request: RebootRequest, order: RebootOrder) -> Iterator[Finding]:
-    if machine.name in order.finishing and has_updates(machine, request):
+def _updates(machine: PoweredMachine, request: RebootRequest, roll: Roll) -> Iterator[Finding]:
+    if is_out_of_service(machine) and machine.name in roll.finishing and has_updates(machine, request):
         found = "it has updates, but an interrupted run has just rebooted it, so it only returns to service"
         yield warning(machine.name, "packages", found, NextStep(Rerun(), " afterwards to install them"))
     if request.only_if_needed and machine.reboot_check_problem:
@@ -107,36 +133,26 @@ def _updates(machine: PoweredMachine, request: RebootRequest, order: RebootOrder
         yield fatal(machine.name, "packages", f"{error['what']}: {error['found']}", read_step(error, "next"))
 
 
-def _only_monitor(cluster: PoweredCluster, order: RebootOrder) -> Iterator[Finding]:
+def _only_monitor(cluster: PoweredCluster, rebooting: Collection[str]) -> Iterator[Finding]:
     monitors = cluster.names(MONITOR)
-    if len(monitors) == 1 and monitors[0] in order.rebooting:
+    if len(monitors) == 1 and monitors[0] in rebooting:
         found = "it is the only monitor, so no alert is sent during its reboot"
         yield warning(monitors[0], "gap", found, "Watch the cluster during the reboot, or add a second monitor")
 
 
-def _availability(cluster: PoweredCluster, request: RebootRequest, order: RebootOrder) -> Iterator[Finding]:
-    rebooting = order.rebooting
-    out_of_service = {machine.name for machine in cluster.machines if is_out_of_service(machine)}
-    yield from shared.check_api(cluster)
-    # Every machine is healthy again before the next one stops. The downtime of a small cluster is reported separately.
-    yield from shared.check_quorum(
-        cluster, rebooting, unfinished=order.finishing, repaired=rebooting, allow_downtime=True
-    )
-    yield from shared.check_downtime(cluster, rebooting, NOUN, allowed=request.allow_downtime)
-    yield from shared.check_evictions(cluster, rebooting, out_of_service, NOUN)
-    yield from shared.check_capacity(cluster, order.turns.batches, out_of_service, NOUN)
-    yield from _only_monitor(cluster, order)
-    serving = foreign_vip.foreign_balancers({one.name: one.facts for one in cluster.responding}, cluster.vip)
-    yield from foreign_vip.check_reboot(serving, rebooting, allow_downtime=request.allow_downtime)
-
-
-def check_reboot(cluster: PoweredCluster, request: RebootRequest, order: RebootOrder) -> list[Finding]:
-    findings = [_unreachable(machine, cluster, order) for machine in cluster.unreachable]
-    findings += shared.check_identities(cluster)
+def check_reboot(
+    cluster: PoweredCluster, request: RebootRequest, roll: Roll, repairs: Collection[str]
+) -> Iterator[Finding]:
+    """repairs: the unhealthy machines that the operator has named."""
+    rebooting = set(roll.changing)
     for machine in cluster.responding:
-        findings += _condition(machine, cluster, request, order)
-        findings += _updates(machine, request, order) if machine.name in order.selected else ()
-        findings += _rebootable(machine, cluster) if machine.name in order.rebooting else ()
-    if order.rebooting:
-        findings += _availability(cluster, request, order)
-    return findings
+        yield from _condition(machine, cluster, rebooting, repairs)
+        if machine.name in roll.selected:
+            yield from _updates(machine, request, roll)
+        if machine.name in rebooting:
+            yield from _rebootable(machine, cluster)
+    yield from _only_monitor(cluster, rebooting)
+    serving = foreign_vip.foreign_balancers(
+        {machine.name: machine.facts for machine in cluster.responding}, cluster.vip
+    )
+    yield from foreign_vip.check_reboot(serving, roll.changing, allow_downtime=request.allow_downtime)

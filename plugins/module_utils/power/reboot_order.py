@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Decide which machines a run reboots, and in which order. Pure."""
+"""Decide which machines need a reboot, and which an earlier run has rebooted. Pure."""
 
 from __future__ import annotations
 
@@ -9,8 +9,7 @@ import hashlib
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 
-from ..common.text_tables import natural
-from ..operation.order import RollOptions, RollOrder, roll_order, select
+from ..operation.order import RollOptions
 from .machines import PoweredCluster, PoweredMachine
 from .record import DONE, QUEUED, REQUESTED, STARTED
 
@@ -26,6 +25,7 @@ class RebootRequest(RollOptions):
     only_if_needed: bool = False
     upgrade_packages: bool = False
     resume: bool = True
+    stable_seconds: float = 15
 
     @property
     def selection(self) -> str:
@@ -34,19 +34,10 @@ class RebootRequest(RollOptions):
         text += " if needed" if self.only_if_needed else ""
         return hashlib.sha256(text.encode()).hexdigest()[:16]
 
-
-@dataclass(frozen=True)
-class RebootOrder:
-    selected: tuple[str, ...]
-    # Machines that an interrupted run took out of service, and that only need to return to it.
-    finishing: tuple[str, ...]
-    turns: RollOrder
-    # Selected machines that an earlier run has rebooted.
-    done: tuple[str, ...]
-
     @property
-    def rebooting(self) -> tuple[str, ...]:
-        return self.turns.hosts
+    def paused_selection(self) -> str:
+        """Replaces `selection` in the records of a run that stops at roll_until. The next equal run continues it."""
+        return f"{self.selection}-paused"
 
 
 def is_out_of_service(machine: PoweredMachine) -> bool:
@@ -77,31 +68,25 @@ def _rebooted_earlier(
         return []
     if any(machine.record.stage in (QUEUED, STARTED, REQUESTED) for machine in selected):
         return done if age < RESUME_SECONDS else []
-    # The run was killed while it verified the cluster or deleted its records, so some of them may be gone.
     # A run that has rebooted all of them also covers those that needed it, but not the other way around.
-    covering = {request.selection, replace(request, only_if_needed=False).selection}
-    if age < COMPLETED_SECONDS and all(machine.record.selection in covering for machine in done):
+    covering = (request, replace(request, only_if_needed=False))
+    recorded = {machine.record.selection for machine in done}
+    paused = {earlier.paused_selection for earlier in covering}
+    if recorded <= paused:
+        return done if age < RESUME_SECONDS else []
+    # The run was killed while it verified the cluster or deleted its records, so some of them may be gone.
+    if age < COMPLETED_SECONDS and recorded <= paused | {earlier.selection for earlier in covering}:
         return done if request.only_if_needed else selected
     return []
 
 
-def make_reboot_order(cluster: PoweredCluster, request: RebootRequest, unhealthy: Collection[str]) -> RebootOrder:
-    """Machines that are down already go first. The etcd leader and the VIP's holder go last, so each moves once."""
-    selected = select(list(cluster.by_name), request.nodes, request.pools)
-    machines = [machine for machine in cluster.responding if machine.name in selected]
-    done = set(already_done(machines, request, cluster.now.timestamp()))
-    started = {machine.name for machine in cluster.responding if is_out_of_service(machine)}
-    finishing = [
-        machine.name
-        for machine in cluster.responding
-        if machine.name in started and (machine.record.has_rebooted(machine.boot) or machine.name not in selected)
-    ]
-    todo = [
-        machine
-        for machine in machines
+def reboots_due(cluster: PoweredCluster, request: RebootRequest, done: Collection[str]) -> list[PoweredMachine]:
+    """A machine that does not respond counts, because nothing shows that it can be skipped."""
+
+    def needs_reboot(machine: PoweredMachine) -> bool:
+        if is_out_of_service(machine):
+            return not machine.record.has_rebooted(machine.boot)
         # A reason that survives a reboot, such as a kernel that does not boot, must not cause a second one.
-        if machine.name not in {*finishing, *done}
-        and (not request.only_if_needed or machine.name in started or is_due(machine, request))
-    ]
-    turns = roll_order(todo, cluster.etcd, cluster.vip, request.pools, first=[started, unhealthy])
-    return RebootOrder(tuple(selected), tuple(finishing), turns, tuple(sorted(done, key=natural)))
+        return machine.name not in done and (not request.only_if_needed or is_due(machine, request))
+
+    return [machine for machine in cluster.machines if machine.problem or needs_reboot(machine)]

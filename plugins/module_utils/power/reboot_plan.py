@@ -5,34 +5,80 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import replace
+from collections.abc import Collection
+from functools import partial
 from typing import Any
 
 from ..common.next_steps import NextStep, Rerun
 from ..common.report_rows import counted
 from ..common.text_tables import host_list
-from ..operation.checks import check_drains
-from ..operation.order import ROLL_GROUP
+from ..operation.duration import Pace
+from ..operation.order import select
 from ..operation.plan import OperationPlan, PlanTable
+from ..operation.rolling import OwnPlan, headline, plan_roll
+from ..operation.schedule import Roll, Work
 from .machines import PoweredCluster, PoweredMachine
-from .reboot_checks import ailment, check_reboot
-from .reboot_order import RebootOrder, RebootRequest, is_out_of_service, make_reboot_order
+from .reboot_checks import advice, ailment, check_reboot, interruptions
+from .reboot_order import RebootRequest, already_done, is_out_of_service, reboots_due
+
+# For the estimate: from the request until the machine is healthy again.
+REBOOT_SECONDS = 120
 
 
-def _inputs(machine: PoweredMachine, order: RebootOrder) -> dict[str, Any]:
-    return {
-        "changes": machine.name in order.rebooting,
-        "selected": machine.name in order.selected,
-        "resumed": is_out_of_service(machine),
+def plan_reboot(cluster: PoweredCluster, request: RebootRequest) -> OperationPlan:
+    selected = set(select(list(cluster.by_name), request.nodes, request.pools))
+    machines = [machine for machine in cluster.responding if machine.name in selected]
+    done = set(already_done(machines, request, cluster.now.timestamp()))
+    due = [machine for machine in reboots_due(cluster, request, done) if machine.name in selected]
+    named = set(request.nodes or ())
+    seconds = REBOOT_SECONDS + request.stable_seconds
+    work = Work(
+        noun="reboot",
+        pace=Pace(worker=seconds, other=seconds),
+        # Another playbook may have changed only half of the machine that it has cordoned.
+        resumes_any_run=False,
+        interrupted=interruptions(cluster),
+        repairs={machine.name for machine in due if machine.name in named and ailment(machine, cluster)},
         # The pods of a node that is not Ready would never finish terminating.
+        keeps_pods={machine.name for machine in cluster.machines if not machine.is_ready},
+    )
+    return plan_roll(cluster, request, due, work=work, own_plan=partial(_own_plan, cluster, request, work, done))
+
+
+def _own_plan(
+    cluster: PoweredCluster, request: RebootRequest, work: Work, done: Collection[str], roll: Roll
+) -> OwnPlan:
+    inputs = {name: _inputs(cluster.by_name[name], roll) for name in roll.order.hosts}
+    recorded = [machine.name for machine in cluster.responding if machine.record.stage]
+    forgotten = [name for name in dict.fromkeys([*roll.order.hosts, *recorded]) if name in roll.selected]
+    return OwnPlan(
+        findings=list(check_reboot(cluster, request, roll, work.repairs)),
+        advice=advice(cluster, roll),
+        lines=_lines(cluster, request, done, roll),
+        groups={
+            "kube_reboot_queued": [name for name in roll.changing if name not in roll.unfinished],
+            # After a canary, the records stay for the run that continues it.
+            "kube_reboot_recorded": [] if roll.later else forgotten,
+        },
+        inputs=inputs,
+        values={
+            "selection": request.paused_selection if roll.later else request.selection,
+            "drained": [name for name in roll.changing if name not in work.keeps_pods],
+        },
+    )
+
+
+def _inputs(machine: PoweredMachine, roll: Roll) -> dict[str, Any]:
+    return {
+        "selected": machine.name in roll.selected,
+        "resumed": is_out_of_service(machine),
         "evicts": machine.is_ready,
         "version": (machine.node and machine.node.kubelet_version) or machine.facts.kubernetes.kubelet_version,
     }
 
 
-def _steps(cluster: PoweredCluster, machine: PoweredMachine, request: RebootRequest, order: RebootOrder) -> str:
-    if machine.name not in order.rebooting:
+def _steps(cluster: PoweredCluster, machine: PoweredMachine, request: RebootRequest, *, reboots: bool) -> str:
+    if not reboots:
         return "health check, return to service" if is_out_of_service(machine) else "roll_after_tasks"
     steps = cluster.maintenance(machine.name).steps(evicts=machine.is_ready)
     if request.upgrade_packages:
@@ -49,49 +95,17 @@ def _reason(machine: PoweredMachine, request: RebootRequest) -> str:
     return "; ".join(reasons) or "requested"
 
 
-def _lines(order: RebootOrder, request: RebootRequest, rows: Sequence[Sequence[str]]) -> list[str | PlanTable]:
-    handled = {*order.finishing, *order.rebooting, *order.done}
-    current = [name for name in order.selected if name not in handled] if request.only_if_needed else []
-    lines: list[str | PlanTable] = [
-        f"Reboot: {counted(len(order.rebooting), 'machine')}, {len(order.finishing)} to return to service.",
-        PlanTable(["HOST", "ROLES", "REASON", "STEPS"], rows),
-    ]
-    if order.done:
+def _lines(cluster: PoweredCluster, request: RebootRequest, done: Collection[str], roll: Roll) -> list[str | PlanTable]:
+    rebooting = set(roll.changing)
+    rows = []
+    for machine in (cluster.by_name[name] for name in roll.order.hosts):
+        steps = _steps(cluster, machine, request, reboots=machine.name in rebooting)
+        rows.append([machine.name, machine.title, _reason(machine, request), steps])
+    lines: list[str | PlanTable] = [headline("Reboot", roll), PlanTable(["HOST", "ROLES", "REASON", "STEPS"], rows)]
+    if done:
         lines.append(
-            NextStep(
-                f"Rebooted by an interrupted run: {host_list(order.done)}. To start over: ", Rerun(reboot_resume=False)
-            )
+            NextStep(f"Rebooted by an earlier run: {host_list(done)}. To start over: ", Rerun(reboot_resume=False))
         )
-    lines += [f"No reboot is needed: {host_list(current)}"] if current else []
-    return [*lines, *request.pools.describe(order.turns.workers, order.rebooting)]
-
-
-def plan_reboot(cluster: PoweredCluster, request: RebootRequest) -> OperationPlan:
-    machines = {machine.name: machine for machine in cluster.responding}
-    order = make_reboot_order(cluster, request, [name for name in machines if ailment(machines[name], cluster)])
-    # The user's tasks may be all that an earlier run left undone on a machine.
-    owed = [
-        name for name in machines if name in request.pools.pending and name not in {*order.finishing, *order.rebooting}
-    ]
-    turns = replace(order.turns, single=(*order.finishing, *owed, *order.turns.single))
-    hosts = list(turns.hosts)
-    inputs = {name: _inputs(machines[name], order) for name in hosts}
-    drained = [name for name in order.rebooting if inputs[name]["evicts"]]
-    findings = check_reboot(cluster, request, order)
-    findings += check_drains(cluster, drained, request) if drained else []
-    rows = [
-        [name, machines[name].title, _reason(machines[name], request), _steps(cluster, machines[name], request, order)]
-        for name in hosts
-    ]
-    recorded = [name for name in order.selected if name in machines and machines[name].record.stage]
-    return OperationPlan(
-        sorted(findings),
-        _lines(order, request, rows),
-        {
-            ROLL_GROUP: hosts,
-            "kube_reboot_queued": [name for name in order.rebooting if not inputs[name]["resumed"]],
-            "kube_reboot_recorded": [name for name in dict.fromkeys([*hosts, *recorded]) if name in order.selected],
-        },
-        inputs,
-        {"serial": turns.serial, "selection": request.selection, "drained": drained},
-    )
+    if request.only_if_needed and (current := roll.selected.difference(roll.order.hosts, roll.later, done)):
+        lines.append(f"No reboot is needed: {host_list(current)}")
+    return lines

@@ -107,7 +107,7 @@ def _health(cluster: UpgradeScope, *, allow_downtime: bool) -> Iterator[Finding]
         yield shared.resumed(
             node.name, "its static pods are being changed" if node.interrupted else "it is out of service"
         )
-    yield from shared.check_nodes(snapshot, unfinished)
+    yield from shared.check_nodes(snapshot, unfinished, snapshot.by_name)
     restarting = [node.name for node in cluster.control_planes if node.name in todo]
     yield from shared.check_quorum(snapshot, restarting, unfinished=unfinished, allow_downtime=allow_downtime)
     if not cluster.target.etcd:

@@ -111,7 +111,7 @@ class _UpgradePlanner:
 
     def _check_until(self) -> Iterator[Finding]:
         until = self.options.until
-        yield from shared.check_until(until, [node.name for node in self.nodes])
+        yield from shared.check_until(until, [node.name for node in self.nodes], [until])
         if until in self.order.later:
             found = f"roll_until is {until}, which roll_only leaves out"
             yield fatal(

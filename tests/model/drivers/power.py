@@ -52,7 +52,7 @@ def _machine_info(run: Run, machine: Machine) -> dict[str, Any]:
 
 
 def _plan(run: Run, step: str, **arguments: Any) -> dict[str, Any]:
-    run.inspect(run.world.inventory.hosts, balancers=False)
+    run.inspect(run.world.inventory.hosts, balancers=step == "reboot_plan")
     run.register(
         registers.MACHINE_STATE, {name: _machine_info(run, run.world.machines[name]) for name in run.play_hosts}
     )

@@ -84,6 +84,7 @@ def test_the_printed_plan_names_the_steps_of_each_machine() -> None:
         "cp1 control plane, etcd drain, leave HAProxy, move etcd leadership, run fstrim, return to service",
         "lb1 load balancer move the VIP, run fstrim, return to service",
         "w1 worker drain, run fstrim, return to service",
+        "Estimated duration: 4 min, excluding drains and downloads (2 machines at 90 s, 1 worker batch at 60 s).",
     ]
 
 
@@ -119,7 +120,8 @@ def test_a_machine_that_was_left_out_of_service_goes_first_even_if_it_is_not_sel
         (with_host("lb2", DOWN), {("lb2", "unreachable")}),
         (with_host("w2", {"node": {"kubernetes": {"node_name": "w1"}}}), {("w2", "identity")}),
         (with_node("w1", name="other"), {("w1", "node")}),
-        (with_node("w2", ready=False), {("w2", "ready")}),
+        (with_node("w1", ready=False), {("w1", "ready")}),
+        (with_node("cp2", ready=False), {("cp2", "ready")}),
         (with_members_down("cp3"), {("cp1", "etcd")}),
         (replace(cluster(), etcd={}), {("", "etcd")}),
         (replace(cluster(), api={"failed": True, "msg": "timed out"}), {("", "api")}),
@@ -140,6 +142,42 @@ def test_a_worker_that_the_run_does_not_need_may_be_down() -> None:
     dead = replace(with_node("w2", ready=False), hosts=with_host("w2", DOWN).hosts)
     plan = roll(dead, ("w1",))
     assert (order(plan), checks(plan, "warning")) == ("w1", {("w2", "unreachable")})
+    plan = roll(with_node("w2", ready=False), ("w1",))
+    assert (order(plan), checks(plan, "warning")) == ("w1", {("w2", "ready")})
+
+
+def test_a_canary_that_is_not_selected_is_refused() -> None:
+    assert checks(roll(cluster(), nodes=("w1",), until="w2")) == {("", "until")}
+
+
+def test_a_member_that_only_the_inventory_has_does_not_hide_an_outage() -> None:
+    found = cluster()
+    del found.etcd["etcd"]["members"][2]
+    assert checks(roll(found, ("cp1",))) == {("cp1", "etcd")}
+
+
+def large_cluster(workers: int) -> Inspection:
+    made, names = cluster(), [f"w{number}" for number in range(4, workers + 1)]
+    nodes = made.api["cluster"]["nodes"]
+    nodes += [{**nodes[-1], "name": name} for name in names]
+    hosts = {**made.hosts, **{name: {"node": {}} for name in names}}
+    return replace(made, roles={**made.roles, **dict.fromkeys(names, ("worker",))}, hosts=hosts)
+
+
+def test_a_large_cluster_gets_a_batch_size_unless_it_has_one() -> None:
+    found = large_cluster(100)
+    assert roll(found).lines[-2:] == [
+        "Estimated duration: 1 h 48 min, excluding drains and downloads "
+        "(5 machines at 90 s, 100 worker batches at 60 s).",
+        "If the cluster can spare 10 workers at a time, the estimate falls to 18 min: -e roll_batch=10%",
+    ]
+    batched = roll(found, pools=Pools(options=dict.fromkeys(found.roles, HostRollOptions("10%"))))
+    assert str(batched.lines[-1]).startswith("Estimated duration: 18 min")
+    assert "roll_batch" not in roll(large_cluster(19)).text()
+
+
+def test_a_machine_that_only_returns_to_service_adds_nothing_to_the_estimate() -> None:
+    assert "Estimated" not in roll(with_node("w3", cordoned=True), ()).text()
 
 
 def test_downtime_has_to_be_accepted() -> None:

@@ -17,7 +17,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.cluster_info import unmanaged_pods
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import WorkloadStatus
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import (
+    BalancerBackend,
+    LoadBalancer,
+    WorkloadStatus,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.machines import (
     PoweredCluster,
     PoweredMachine,
@@ -171,6 +175,31 @@ def test_a_run_that_rebooted_only_where_needed_does_not_stand_in_for_a_full_one(
     assert set(rebooted(plan_reboot(cluster, EVERYTHING)).split()) == set(STACKED.split())
 
 
+def test_the_run_after_a_canary_skips_the_machines_that_the_canary_has_rebooted() -> None:
+    canary = RebootRequest(until="cp3")
+    plan = plan_reboot(cluster_of(), canary)
+    assert (rebooted(plan), plan.groups["kube_reboot_recorded"]) == ("cp2 cp3", [])
+    assert plan.groups["kube_reboot_queued"] == ["cp2", "cp3"], "a queued machine would refuse other playbooks"
+    done = {"stage": "done", "selection": plan.values["selection"], "age": 3 * DAY}
+    paused = cluster_of(cp2=done, cp3=done)
+    assert rebooted(plan_reboot(paused, canary)) == ""
+    rest = plan_reboot(paused, EVERYTHING)
+    assert rebooted(rest) == "cp1 lb2 lb1 w1 w2 w3"
+    assert set(rest.groups["kube_reboot_recorded"]) == set(STACKED.split())
+    assert rebooted(plan_reboot(paused, RebootRequest(("cp2",)))) == "cp2"
+    assert "cp2" in rebooted(plan_reboot(cluster_of(cp2=done | {"age": 8 * DAY}), EVERYTHING))
+
+
+def test_a_broken_haproxy_refuses_the_run_unless_a_named_machine_is_its_cause() -> None:
+    silent = replace(cluster_of(), balancers=(LoadBalancer("lb2", problem="no socket"),))
+    assert found(plan_reboot(silent, RebootRequest(("w1",)))) == {("lb2", "haproxy")}
+    assert rebooted(plan_reboot(silent, RebootRequest(("cp2", "lb2")))) == "lb2 cp2"
+    backends = {name: BalancerBackend(up=name != "cp3") for name in ("cp1", "cp2", "cp3")}
+    failing = replace(cluster_of(), balancers=(LoadBalancer("lb1", backends),))
+    assert found(plan_reboot(failing, RebootRequest(("cp2",)))) == {("lb1", "haproxy")}
+    assert rebooted(plan_reboot(failing, RebootRequest(("cp2", "cp3")))) == "cp3 cp2"
+
+
 def test_a_run_killed_while_it_deleted_its_records_is_only_completed() -> None:
     done = {"stage": "done", "selection": EVERYTHING.selection}
     plan = plan_reboot(cluster_of(w1=done), EVERYTHING)
@@ -224,7 +253,7 @@ def test_accepted_downtime_does_not_cover_a_lost_quorum() -> None:
 
 def test_an_unhealthy_machine_is_rebooted_only_by_name_and_is_not_drained() -> None:
     cluster = cluster_of(cp3={"member": False, "node": {"ready": False}})
-    assert found(plan_reboot(cluster, EVERYTHING)) == {("cp3", "health")}
+    assert found(plan_reboot(cluster, EVERYTHING)) == {("cp3", "health"), ("cp3", "ready"), ("cp1, cp2", "etcd")}
     plan = plan_reboot(cluster, RebootRequest(("cp2", "cp3")))
     assert (rebooted(plan), plan.inputs["cp3"]["evicts"], plan.values["drained"]) == ("cp3 cp2", False, ["cp2"])
     assert "cordon, leave HAProxy" in plan.text(300)
