@@ -265,7 +265,7 @@ def verdict(section: recorded.Section) -> str:
 
 def summary(details: str) -> str:
     """RESULTS.md for these recorded results."""
-    return summarize(INTRO, SUBJECTS, details, verdict)
+    return summarize(INTRO, SUBJECTS, details, {"Result": lambda _name, found: verdict(found) if found else "Not run"})
 
 
 def render(found: Mapping[str, Run | None], before: str = "") -> str:

@@ -66,10 +66,15 @@ class Results:
     def add(self, run: dict[str, Any]) -> None:
         """Add a run and write the file."""
         self.data["runs"].append(run)
-        self.path.parent.mkdir(parents=True, exist_ok=True)
-        fresh = self.path.with_suffix(".tmp")
-        fresh.write_text(json.dumps(self.data, indent=1) + "\n", encoding="utf-8")
-        fresh.replace(self.path)
+        save(self.path, self.data)
+
+
+def save(path: Path, data: object) -> None:
+    """Write JSON atomically."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    fresh = path.with_suffix(".tmp")
+    fresh.write_text(json.dumps(data, indent=1) + "\n", encoding="utf-8")
+    fresh.replace(path)
 
 
 def load(name: str, directory: Path = RESULTS) -> dict[str, Any] | None:

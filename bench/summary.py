@@ -20,14 +20,14 @@ def summarize(
     intro: str,
     subjects: Mapping[str, str],
     details: str,
-    result: Callable[[Section], str],
+    columns: Mapping[str, Callable[[str, Section | None], str | None]],
     without_kubernetes: Collection[str] = (),
 ) -> str:
-    """The whole page. `subjects` describes each name, and `result` condenses its section into one cell."""
+    """The whole page. `subjects` describes each name. `columns` get the name, and its section if it has run."""
     recorded = parse(details)
     rows = []
     for name, subject in subjects.items():
         section = recorded.get(name)
-        cells = [*_origin(section, name not in without_kubernetes), result(section)] if section else None
-        rows.append([f"`{name}`", subject, *(cells or [None, None, None, "Not run"])])
-    return "\n".join([intro, *table(["Name", "Subject", "Kubernetes", "Date", "CPU", "Result"], rows)])
+        origin = _origin(section, name not in without_kubernetes) if section else [None, None, None]
+        rows.append([f"`{name}`", subject, *origin, *(cell(name, section) for cell in columns.values())])
+    return "\n".join([intro, *table(["Name", "Subject", "Kubernetes", "Date", "CPU", *columns], rows)])

@@ -37,6 +37,8 @@ def source_line(data: Run) -> list[str]:
     )
     if "kubernetes" in data:
         text += " Kubernetes {} (upgrades: from {}).".format(*data["kubernetes"])
+    if "commit" in data:
+        text += f" Commit {data['commit']}."
     # The numbers of the rows that came from other runs, grouped by day and machine.
     others: dict[str, list[str]] = {}
     for number, origin in data.get("origins", {}).items():

@@ -8,6 +8,7 @@ from __future__ import annotations
 import argparse
 import os
 import shlex
+import signal
 import subprocess
 import sys
 import tempfile
@@ -16,7 +17,7 @@ from dataclasses import asdict, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from bench.store import Results, load
+from bench.store import load
 from lab import nodes
 from lab import settings as lab_settings
 from lab.debian import SUITES
@@ -46,8 +47,10 @@ from tests.faults.nodes import losses, move, partition, worker, zones
 from tests.faults.operations import operations
 from tests.faults.recovery import recover_other, recovery_paths, restore
 from tests.faults.recovery.quorum_lost import QuorumLossCampaign
+from tests.faults.release.selection import JOBS
 from tests.faults.reports import report
-from tests.faults.reports.storing import store
+from tests.faults.reports.provenance import Repository
+from tests.faults.reports.storing import record
 from tests.faults.runs import anywhere, pairs
 from tests.faults.runs.interrupted import POINTS, try_point
 from tests.faults.security import own_ca, renewal, reset_keys, rotate_ca, rotate_key, secret_search
@@ -152,7 +155,7 @@ def lost(part: Callable[[losses.LossCampaign], Iterator[losses.LossCase]]) -> Ca
 
     def campaign(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
         site = Site(replace(settings, cpus=settings.cpus or losses.CPUS), losses.MACHINES, work)
-        for case in part(losses.LossCampaign(site, args.points or ())):
+        for case in part(losses.LossCampaign(site, args.points or (), reuse=args.reuse)):
             yield asdict(case)
 
     return campaign
@@ -205,6 +208,18 @@ def in_parts(
 def on_lab(machines: Sequence[str], cpus: float, rows: Callable[[Site], Iterator[DataclassInstance]]) -> Campaign:
     """Like in_parts, for a campaign that always runs all of its rows."""
     return in_parts(machines, cpus, lambda site, _only: rows(site))
+
+
+def concurrent(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Let runs compete for the run lock."""
+    site = Site(replace(settings, cpus=settings.cpus or pairs.CPUS), pairs.MACHINES, work)
+    yield from map(asdict, pairs.ConcurrentRuns(site).meetings(reuse=args.reuse))
+
+
+def renewed(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Renew certificates."""
+    site = Site(replace(settings, cpus=settings.cpus or renewal.CPUS), renewal.MACHINES, work)
+    yield from map(asdict, renewal.RenewalCampaign(site, args.points or ()).rows(reuse=args.reuse))
 
 
 def alerted(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
@@ -330,14 +345,14 @@ CAMPAIGNS: dict[str, Campaign] = {
     "quorum-lost": lost(lambda campaign: QuorumLossCampaign(campaign).cases()),
     **{name: killed_anywhere(name) for name in anywhere.PLANS},
     "worker": on_lab(worker.MACHINES, worker.CPUS, lambda site: worker.WorkerCampaign(site).rounds()),
-    "pairs": on_lab(pairs.MACHINES, pairs.CPUS, lambda site: pairs.ConcurrentRuns(site).meetings()),
+    "pairs": concurrent,
     "partition": on_lab(partition.MACHINES, partition.CPUS, lambda site: partition.PartitionCampaign(site).steps()),
     "reset": on_lab(reset.MACHINES, reset.CPUS, lambda site: reset.ResetCampaign(site).steps()),
     "reset-keys": on_lab(reset_keys.MACHINES, reset_keys.CPUS, lambda site: reset_keys.ResetKeysCampaign(site).steps()),
     "recover-other": on_lab(
         recover_other.STACKED, recover_other.CPUS, lambda site: recover_other.RecoveryCampaign(site).steps()
     ),
-    "renewal": in_parts(renewal.MACHINES, renewal.CPUS, lambda site, only: renewal.RenewalCampaign(site, only).rows()),
+    "renewal": renewed,
     "alerts": alerted,
     "queries": in_parts(queries.MACHINES, queries.CPUS, queries.rows),
     "drills": drilled,
@@ -380,10 +395,15 @@ CAMPAIGNS: dict[str, Campaign] = {
 }
 
 
-def span(text: str) -> range:
-    """Parse a range of numbers, such as 3-7."""
-    first, _dash, last = text.partition("-")
-    return range(int(first), int(last or first) + 1)
+def span(text: str) -> list[int]:
+    """Parse numbers and ranges, such as 3-7,9."""
+    numbers: set[int] = set()
+    for part in text.split(","):
+        first, _dash, last = part.partition("-")
+        if int(first) > int(last or first):
+            raise ValueError(part)
+        numbers.update(range(int(first), int(last or first) + 1))
+    return sorted(numbers)
 
 
 def in_turn(found: Iterator[dict[str, Any]], command: Sequence[str]) -> Iterator[dict[str, Any]]:
@@ -397,20 +417,27 @@ def in_turn(found: Iterator[dict[str, Any]], command: Sequence[str]) -> Iterator
             return
 
 
+def printed(name: str, rows: Iterator[dict[str, Any]]) -> Iterator[dict[str, Any]]:
+    for row in rows:
+        say(f"{name}: {row}")
+        yield row
+
+
 def run(settings: lab_settings.Settings, names: Sequence[str], args: argparse.Namespace) -> bool:
     """Run the campaigns and store each result immediately, unless the run is partial. Returns whether all passed."""
-    good, part = True, bool(args.point or args.focus)
+    passed = []
     for name in names:
-        results = Results(name, f"python3 -m tests.faults {name}", report.place(name))
-        rows: list[dict[str, Any]] = []
         with tempfile.TemporaryDirectory() as work:
-            for found in in_turn(CAMPAIGNS[name](settings, Path(work), args), shlex.split(args.before_each)):
-                say(f"{name}: {found}")
-                good = good and not found["problem"]
-                if not part:
-                    rows.append(found)
-                    store(results, rows, args.points or ())
-    return good
+            rows = printed(name, in_turn(CAMPAIGNS[name](settings, Path(work), args), shlex.split(args.before_each)))
+            if args.point or args.focus:
+                passed += [not row["problem"] for row in rows]
+            else:
+                passed.append(record(name, rows, args.points or (), args.seed, Repository()))
+    return all(passed)
+
+
+def campaign_lab() -> lab_settings.Settings:
+    return lab_settings.load({**os.environ, "LAB_NAME": os.environ.get("FAULTS_LAB_NAME", LAB)})
 
 
 def main() -> int:
@@ -425,7 +452,7 @@ def main() -> int:
     parser.add_argument(
         "--points",
         type=span,
-        metavar="FIRST-LAST",
+        metavar="FIRST-LAST,...",
         help="run only these rows, where rows have numbers; the results of the others stay",
     )
     parser.add_argument(
@@ -448,12 +475,27 @@ def main() -> int:
     parser.add_argument(
         "--before-each", default="", metavar="COMMAND", help="run this command before each point and wait for its end"
     )
+    sharing = {job.campaign: job.shares for job in JOBS if job.shares}
+    parser.add_argument(
+        "--reuse",
+        action="store_true",
+        help="continue on the cluster that another campaign has kept: "
+        + ", ".join(f"{name} after {other}" for name, other in sharing.items()),
+    )
+    parser.add_argument("--report", action="store_true", help="only rewrite the pages from the stored results")
     args = parser.parse_args()
+    if args.report:
+        report.write()
+        return 0
     names = args.campaigns or list(CAMPAIGNS)
     unknown = sorted(set(names) - set(CAMPAIGNS))
     if unknown:
         parser.error(f"no such campaign: {', '.join(unknown)}")
-    settings = lab_settings.load({**os.environ, "LAB_NAME": os.environ.get("FAULTS_LAB_NAME", LAB)})
+    if args.reuse and (len(names) > 1 or names[0] not in sharing):
+        parser.error(f"--reuse needs one of these campaigns: {', '.join(sharing)}")
+    settings = campaign_lab()
+    # A terminated campaign still removes its lab.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     try:
         good = run(settings, names, args)
     finally:

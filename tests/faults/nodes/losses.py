@@ -20,7 +20,7 @@ from lab import faults, inventory, nodes
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, RATE, members, state, watched
 from tests.e2e.workload import Workload
-from tests.faults.support.cases import UNSEEN_SECONDS, FaultCase, save_output, slug
+from tests.faults.support.cases import UNSEEN_SECONDS, FaultCase, provide_machines, save_output, slug
 from tests.faults.support.steps import problem_of, refused
 from tests.faults.upgrade.upgrades import IMAGE
 from tests.lanes import KUBE_VERSION_BEFORE
@@ -60,16 +60,17 @@ def gap_within(probes: Sequence[Mapping[str, Any]], begin: float, end: float) ->
 
 
 class LossCampaign:
-    def __init__(self, site: Site, only: Collection[int] = ()) -> None:
+    def __init__(self, site: Site, only: Collection[int] = (), *, reuse: bool = False) -> None:
         self.site = site
         self.only = only
+        self.reuse = reuse
         self.settings = site.settings
         self.ended = 0.0
 
     def build(self, machines: Sequence[str] = MACHINES) -> Workload:
         """Install a cluster with a workload, whose client runs on a worker that is never removed."""
         self.site.cluster.names = list(machines)
-        self.site.cluster.recreate()
+        provide_machines(self.site, reuse=self.reuse)
         self.site.version = KUBE_VERSION_BEFORE
         run = self.site.play("site.yml")
         save_output("losses-site", run)

@@ -10,8 +10,8 @@ from pathlib import Path
 from statistics import median
 
 from bench.document import Section, compose, sections_of
-from bench.recorded import FAULTS
-from bench.store import RESULTS_DIR, load
+from bench.recorded import FAULTS, parse
+from bench.store import load
 from bench.tables import source_line, table, upgrade_of
 from lab.debian import SUITES
 from tests.faults.addons import addons, untested_addons
@@ -21,7 +21,16 @@ from tests.faults.first_use import first_use
 from tests.faults.networking import endpoint, local_proxies, local_proxies_move
 from tests.faults.nodes import move
 from tests.faults.operations import operations
-from tests.faults.reports import report_alerts, report_conformance, report_networks, report_runs, summary
+from tests.faults.reports import (
+    attempts,
+    history,
+    report_alerts,
+    report_conformance,
+    report_networks,
+    report_runs,
+    summary,
+)
+from tests.faults.reports.provenance import Repository
 from tests.faults.reports.report_rows import Run, numbered, steps, verdict
 from tests.faults.runs.anywhere import PLANS
 from tests.faults.runs.final_state import unsettled
@@ -32,38 +41,8 @@ from tests.faults.vms import own_kernel, power_cuts, vm
 
 SUMMARY = Path(__file__).resolve().parent.parent / "RESULTS.md"
 TARGET = FAULTS
-RESULTS = RESULTS_DIR / "faults"
-# These campaigns are long and usually run in parts. Their raw results are committed, so any clone can add a part.
-LONG = (
-    "addons",
-    "adoption",
-    "adoption-external",
-    "adoption-ha",
-    "adoption-keepalived",
-    "adoption-kubespray",
-    "alerts",
-    "awkward",
-    "conformance",
-    "diagnosis",
-    "incidents",
-    "drills",
-    "endpoint",
-    "first-use",
-    "local-proxies",
-    "local-proxies-move",
-    "rotate_ca",
-    "soak",
-    "move",
-    "networks",
-    "operations",
-    "own_ca",
-    "own-kernel",
-    "power-cuts",
-    "queries",
-    "supplied",
-    "untested-addons",
-)
-COMMITTED = TARGET.parent
+# The raw results are committed, so that any clone can add a part or resume the release set.
+RESULTS = TARGET.parent
 
 
 def interrupted(data: Run) -> list[str]:
@@ -525,14 +504,12 @@ def is_written(name: str, target: Path = TARGET) -> bool:
     return target.exists() and name in sections_of(target.read_text(encoding="utf-8"))
 
 
-def place(name: str) -> Path:
-    """The directory that holds a campaign's raw results."""
-    return COMMITTED if name in LONG else RESULTS
+def render_summary(details: str, known: history.History) -> str:
+    return summary.render(details, known, {name: attempts.load(RESULTS, name) for name in SECTIONS})
 
 
-def write(target: Path = TARGET, page: Path = SUMMARY) -> None:
+def write() -> None:
     """Update the recorded data and its summary."""
-    before = target.read_text(encoding="utf-8") if target.exists() else ""
-    details = render({name: load(name, place(name)) for name in SECTIONS}, before)
-    target.write_text(details, encoding="utf-8")
-    page.write_text(summary.render(details), encoding="utf-8")
+    details = render({name: load(name, RESULTS) for name in SECTIONS}, TARGET.read_text(encoding="utf-8"))
+    TARGET.write_text(details, encoding="utf-8")
+    SUMMARY.write_text(render_summary(details, history.update(RESULTS, parse(details), Repository())), encoding="utf-8")

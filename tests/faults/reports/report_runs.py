@@ -170,7 +170,8 @@ def released(data: Run) -> list[str]:
         "",
         *source_line(data),
         "1 load balancer, 3 control planes, 1 worker. The inventory has no `kube_version`, and the cluster is older "
-        "than the default. After each run, every kubelet and API server must still have the original version.",
+        "than the default. After each run, every kubelet and API server must still have the original version. "
+        "Restarts are found by comparing the process IDs and start times of all services.",
         "",
         *steps(data),
     ]

@@ -6,18 +6,73 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Collection, Sequence
+import time
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import replace
 from typing import Any
 
-from bench.store import Results, load
+from bench.store import RESULTS_DIR, Results, load
 from bench.tables import source_line
 from lab.cache import lock
-from tests.faults.reports import report
+from lab.errors import LabError
+from tests.faults.reports import attempts, report
+from tests.faults.reports.attempts import Attempt
+from tests.faults.reports.provenance import Repository
+
+LOCK = RESULTS_DIR / "faults.lock"
+
+
+def record(
+    name: str, found: Iterable[dict[str, Any]], points: Sequence[int], seed: int, repository: Repository
+) -> bool:
+    """Store each row as it arrives, and then how the campaign ended. Returns whether all rows passed."""
+    attempt = Attempt(tuple(points), repository.commit(), seed)
+    results = Results(name, f"python3 -m tests.faults {name}", report.RESULTS)
+    results.data["commit"] = attempt.commit
+    began = time.monotonic()
+    _store_attempt(name, attempt)
+    try:
+        has_passed = _store_each(results, _while_unchanged(found, repository), points)
+        attempt = replace(attempt, outcome=attempts.PASSED if has_passed else attempts.FAILED)
+    except Exception as error:
+        text = " ".join(f"{type(error).__name__}: {error}".replace(str(repository.path), ".").split())
+        attempt = replace(attempt, outcome=attempts.ABORTED, error=text[:300])
+        raise
+    finally:
+        _store_attempt(name, replace(attempt, seconds=round(time.monotonic() - began)))
+    return attempt.outcome == attempts.PASSED
+
+
+def _while_unchanged(found: Iterable[dict[str, Any]], repository: Repository) -> Iterator[dict[str, Any]]:
+    product = repository.fingerprint()
+    for row in found:
+        if repository.fingerprint() != product:
+            raise LabError(
+                "The product's files changed during the campaign, so its last result is not recorded.",
+                "Run it again in a checkout that you do not edit",
+            )
+        yield row
+
+
+def _store_each(results: Results, found: Iterable[dict[str, Any]], points: Collection[int]) -> bool:
+    rows = []
+    for row in found:
+        rows.append(row)
+        store(results, rows, points)
+    if not rows:
+        raise LabError("The campaign ran no case.", "Select rows that it has")
+    return not any(row["problem"] for row in rows)
+
+
+def _store_attempt(name: str, attempt: Attempt) -> None:
+    with lock(LOCK, "results"):
+        attempts.record(report.RESULTS, name, attempt)
+        report.write()
 
 
 def store(results: Results, rows: Sequence[dict[str, Any]], points: Collection[int]) -> None:
     """Write all rows of this run so far. If `points` is given, the stored rows of other points are kept."""
-    with lock(report.RESULTS / "lock", "results"):
+    with lock(LOCK, "results"):
         results.data.update(_others(results, rows, points) if points else {"runs": []})
         results.data["runs"] += rows[:-1]
         results.add(rows[-1])
@@ -28,9 +83,11 @@ def _others(results: Results, rows: Sequence[dict[str, Any]], points: Collection
     """The stored rows that this run does not replace, and for each one when and where it was measured."""
     name = results.data["name"]
     stored = load(name, results.path.parent)
-    if not stored or stored.get("kubernetes") != results.data["kubernetes"]:
+    if not stored:
         # The other rows may exist only in results/details.md, in which case that section is kept.
-        return {"runs": [], "partial": name not in report.LONG and report.is_written(name)}
+        return {"runs": [], "partial": report.is_written(name)}
+    if stored.get("kubernetes") != results.data["kubernetes"]:
+        return {"runs": [], "partial": stored.get("partial", False)}
     own = {*points, *(row["number"] for row in rows if row.get("number"))}
     written = json.loads(json.dumps(rows))
     others = [row for row in stored["runs"] if row.get("number") not in own and row not in written]

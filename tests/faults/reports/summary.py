@@ -6,10 +6,15 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping, Sequence
 
 from bench.recorded import Section, has_failed
 from bench.summary import summarize
+from bench.tables import table
 from lab.debian import SUITES
+from tests.faults.release.selection import JOBS, LEFT_OUT
+from tests.faults.reports.attempts import ABORTED, UNFINISHED, Attempt
+from tests.faults.reports.history import REWRITTEN_LINES, History, is_current
 
 INTRO = """\
 # Fault campaign results
@@ -20,6 +25,10 @@ target. The command writes this page, and keeps the per-case data in `results/`.
 
 A failed case has broken an assertion or exceeded a limit for API availability. In an inconclusive case, the playbook
 finished before the campaign could kill it.
+
+The rows are compared with the product at `{compared_with}`; `python3 -m tests.faults --report` updates that. A result
+counts only if its tree was clean, and at most {limit} lines of the product have been added or removed since. Older runs
+did not record their commit. Their rows say "before" the commit that added the result, and never count.
 """
 SUBJECTS = {
     "interrupted": "`site` killed in each phase and rerun",
@@ -95,15 +104,16 @@ PLANNED = re.compile(r"(\d+) of (\d+) planned points")
 PENDING = re.compile(r"not (?:run|caused) yet", re.IGNORECASE)
 
 
-def result(section: Section) -> str:
-    """The verdict of a campaign. It says so if cases failed, were inconclusive or did not run."""
+def _verdict(section: Section, has_finished: bool) -> list[str]:
+    """Whether the recorded cases passed. It says so if cases failed, were inconclusive or did not run."""
     # The matrix of pod networks repeats its failures in a table with the column "found".
     bad = [
         row.get("result") or row["found"] for row in section.rows if has_failed(row) and {"result", "found"} & {*row}
     ]
     inconclusive = sum("the point was not reached" in text for text in bad)
     failed = len(bad) - inconclusive
-    notes = [f"**Failed** in {failed} {'case' if failed == 1 else 'cases'}" if failed else "Passed"]
+    notes = [f"**Failed** in {failed} {'case' if failed == 1 else 'cases'}"] if failed else []
+    notes += ["Passed"] if has_finished and not failed else []
     if inconclusive:
         notes.append(f"{inconclusive} inconclusive")
     planned = PLANNED.search(section.text)
@@ -111,9 +121,58 @@ def result(section: Section) -> str:
         notes.append(f"only {planned[1]} of {planned[2]} planned kill points tested")
     if PENDING.search(section.text):
         notes.append("some cases not run")
-    return "; ".join(notes)
+    return notes
 
 
-def render(details: str) -> str:
+def result(section: Section | None, history: History, attempts: Sequence[Attempt]) -> str:
+    """A campaign's verdict. Only a run that has finished on the current code gets a plain "Passed"."""
+    outcomes = {attempt.outcome for attempt in attempts}
+    notes = ["**Failed** to finish"] if ABORTED in outcomes else ["Interrupted"] if UNFINISHED in outcomes else []
+    if not section:
+        return notes[0] if notes else "Not run"
+    current = [is_current(history.changed_lines.get(commit)) for commit in section.commits]
+    verdict = _verdict(section, has_finished=not notes)
+    if not any(current):
+        earlier = f". Earlier: {'; '.join(verdict).replace('Passed', 'passed')}" if verdict else ""
+        return (notes[0] if notes else "Not run on this code") + earlier
+    return "; ".join([*notes, *verdict, *([] if all(current) else ["some cases ran only on older code"])])
+
+
+def commits(section: Section, history: History) -> str:
+    """The commits of a campaign's parts, each with the number of lines that have changed since."""
+    if not any(section.commits):
+        published = history.published_in.get(section.run)
+        return f"before `{published}`" if published else "not recorded"
+    cells = []
+    for commit in filter(None, section.commits):
+        lines = history.changed_lines.get(commit)
+        cells.append(f"`{commit}` (lines changed since: {lines})" if lines else f"`{commit}`")
+    return ", ".join(cells) + ("" if all(section.commits) else " and older")
+
+
+def release_set() -> list[str]:
+    left_out = [[", ".join(f"`{name}`" for name in names.split()), why] for why, names in LEFT_OUT.items()]
+    return [
+        "## The release set",
+        "",
+        "[`python3 -m tests.faults.release`](../../CONTRIBUTING.md#the-release-set) runs "
+        + ", ".join(f"`{job.title}`" for job in JOBS)
+        + ". The other rows of a campaign with `--points` would take too long.",
+        "",
+        *table(["Left out", "Why"], left_out),
+    ]
+
+
+def render(details: str, history: History, attempts: Mapping[str, Sequence[Attempt]]) -> str:
     """The page for these recorded results."""
-    return summarize(INTRO, SUBJECTS, details, result, (*WITHOUT_KUBERNETES, *MIXED_VERSIONS))
+    rows = summarize(
+        INTRO.format(compared_with=history.compared_with, limit=REWRITTEN_LINES),
+        SUBJECTS,
+        details,
+        {
+            "Commit": lambda _name, section: commits(section, history) if section else None,
+            "Result": lambda name, section: result(section, history, attempts.get(name, ())),
+        },
+        (*WITHOUT_KUBERNETES, *MIXED_VERSIONS),
+    )
+    return "\n".join([rows, *release_set()])

@@ -30,6 +30,7 @@ from lab.errors import LabError
 from lab.settings import CHECKOUT
 from lab.shell import wait_for
 from tests.e2e.support import PLAYBOOK, Site
+from tests.faults.support.cases import provide_machines
 from tests.faults.support.steps import problem_of
 
 MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
@@ -230,8 +231,8 @@ class ConcurrentRuns:
         problem = "; ".join(text for bad, text in wrong if bad)
         return ConcurrentResult("frozen past the Lease", round(seconds, 2), problem, winner=following.name)
 
-    def meetings(self) -> Iterator[ConcurrentResult]:
-        self.site.cluster.recreate()
+    def meetings(self, *, reuse: bool = False) -> Iterator[ConcurrentResult]:
+        provide_machines(self.site, reuse=reuse)
         if problem := problem_of(self.site.play("site.yml")):
             raise LabError(f"site: {problem}")
         works: list[Callable[[int], ConcurrentResult]] = [self.pair] * PAIRS

@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from lab import faults, inventory, nodes
+from lab import faults, inventory, nodes, podman
 from lab.errors import LabError
 from lab.settings import CHECKOUT
 from tests.e2e.support import Run, Site
@@ -99,6 +99,19 @@ def case_of(
         name, "; ".join(filter(None, [problem, *problems])), seconds, seen.api["longest_gap"],
         seen.api["failed_share"], seen.api["ledger"]["acknowledged"], seen.shop["asked"], len(seen.shop["failed"]),
     )  # fmt: skip
+
+
+def provide_machines(site: Site, *, reuse: bool) -> None:
+    """Create fresh machines, or give those that the previous campaign has kept this campaign's CPU limit."""
+    if not reuse:
+        site.cluster.recreate()
+        return
+    if (found := sorted(podman.containers(site.settings))) != sorted(site.cluster.names):
+        raise LabError(
+            f"The lab has the machines {found}, but this campaign needs {site.cluster.names}.", "Omit --reuse"
+        )
+    nodes.limit_cpus(site.settings, site.cluster.names)
+    nodes.set_cpu_weight()
 
 
 def lose(site: Site, name: str) -> None:

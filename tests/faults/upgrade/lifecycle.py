@@ -12,7 +12,7 @@ from tests.e2e.upgrading import members
 from tests.faults.recovery.restore import RESTORE, SNAPSHOT, RestoreCampaign
 from tests.faults.security import renewal
 from tests.faults.support.cases import lose, newest_backup, save_output
-from tests.faults.support.steps import StepResult, problem_of, run_steps
+from tests.faults.support.steps import StepAction, StepResult, problem_of, run_steps
 
 MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
 PLANES = MACHINES[1:4]
@@ -29,9 +29,12 @@ class LifecycleCampaign:
         save_output(f"lifecycle-{name}", run)
         return run
 
-    def back_up(self) -> str:
+    def backup_etcd(self) -> str:
+        return self.play("backup", "playbooks/backup_etcd.yml").problem()
+
+    def back_up(self, take_backup: StepAction) -> str:
         self.site.kubectl("create", "secret", "generic", KEPT, "--from-literal=a=b")
-        problem = self.play("backup", "playbooks/backup_etcd.yml").problem()
+        problem = take_backup()
         self.site.kubectl("create", "secret", "generic", LOST, "--from-literal=a=b")
         return problem
 
@@ -73,7 +76,7 @@ class LifecycleCampaign:
         yield from run_steps(
             (
                 ("`site` from blank machines", lambda: problem_of(self.play("site", "site.yml"))),
-                ("`backup_etcd`", self.back_up),
+                ("`backup_etcd`", lambda: self.back_up(self.backup_etcd)),
                 ("`renew_certificates`: every port serves a new one", self.renew),
                 ("`restore_etcd`: the Secrets of the backup, and no later ones", self.restore),
                 ("`replace_node`: cp1 is lost, and a blank machine takes its place", self.replace),

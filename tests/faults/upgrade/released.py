@@ -8,19 +8,22 @@ from __future__ import annotations
 import json
 import os
 from collections.abc import Iterator
+from pathlib import Path
 
+from bench.stats import restarted
 from lab import inventory, nodes
 from lab.settings import CHECKOUT
 from lab.shell import output
 from tests.e2e.support import MINUTES, PLAYBOOK, Run, Site, first_errors, run_in_time
 from tests.faults.support.cases import lose, newest_backup, save_output, save_text
 from tests.faults.support.steps import StepResult, problem_of, refused, run_steps
+from tests.faults.upgrade.lifecycle import LifecycleCampaign
 from tests.lanes import KUBE_VERSION_BEFORE
 
 MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
 PLANES = MACHINES[1:4]
 CPUS = 0.0
-RELEASE = "bb5b03f8"
+RELEASE = "b23d1f26"
 # Older than the default, as it would be after updating the collection.
 VERSION = KUBE_VERSION_BEFORE
 
@@ -29,6 +32,7 @@ class ReleasedCampaign:
     def __init__(self, site: Site) -> None:
         self.site = site
         site.version = ""
+        self.lifecycle = LifecycleCampaign(site)
 
     def play(self, playbook: str, *variables: str) -> Run:
         words = (word for variable in variables for word in ("-e", variable))
@@ -36,23 +40,47 @@ class ReleasedCampaign:
         save_output(f"released-{playbook}", run)
         return run
 
-    def build(self) -> str:
-        collections = self.site.work / "released"
-        checkout, archive = collections / "ansible_collections" / "quorum" / "kubeadm", self.site.work / "released.tar"
-        checkout.mkdir(parents=True)
-        output(["git", "-C", CHECKOUT, "archive", "--output", archive, RELEASE])
-        output(["tar", "-xf", archive, "-C", checkout])
+    @property
+    def collections(self) -> Path:
+        return self.site.work / "released"
+
+    @property
+    def checkout(self) -> Path:
+        return self.collections / "ansible_collections" / "quorum" / "kubeadm"
+
+    def play_released(self, playbook: str, *arguments: str) -> str:
+        """Run a playbook of the release. Returns its problem, or ""."""
         env = {
             **os.environ,
-            "ANSIBLE_CONFIG": str(checkout / "ansible.cfg"),
-            "ANSIBLE_COLLECTIONS_PATH": str(collections),
+            "ANSIBLE_CONFIG": str(self.checkout / "ansible.cfg"),
+            "ANSIBLE_COLLECTIONS_PATH": str(self.collections),
             "ANSIBLE_SSH_CONTROL_PATH_DIR": str(self.site.work),
             "ANSIBLE_NOCOLOR": "1",
         }
-        argv = [str(PLAYBOOK), "quorum.kubeadm.site", "-i", str(self.site.inventory), "-e", f"kube_version={VERSION}"]
+        argv = [str(PLAYBOOK), f"quorum.kubeadm.{playbook}", "-i", str(self.site.inventory), *arguments]
         done = run_in_time(argv, env, 60 * MINUTES)
-        save_text("released-build", done.stdout)
+        save_text(f"released-{RELEASE}-{playbook}", done.stdout)
         return (first_errors(done.stdout) or f"status {done.returncode}") if done.returncode else ""
+
+    def build(self) -> str:
+        archive = self.site.work / "released.tar"
+        self.checkout.mkdir(parents=True)
+        output(["git", "-C", CHECKOUT, "archive", "--output", archive, RELEASE])
+        output(["tar", "-xf", archive, "-C", self.checkout])
+        return self.play_released("site", "-e", f"kube_version={VERSION}")
+
+    def back_up(self) -> str:
+        return self.lifecycle.back_up(lambda: self.play_released("backup_etcd"))
+
+    def restarts_nothing(self) -> str:
+        """The first `site` may write files, but must restart no process. The second must change nothing."""
+        before = self.site.cluster.processes()
+        if silent := [name for name, processes in before.items() if not processes]:
+            return f"no process was found on {', '.join(silent)}, so nothing was tested"
+        if problem := self.keeps_version("site") or problem_of(self.play("site"), unchanged=True):
+            return problem
+        found = restarted(before, self.site.cluster.processes())
+        return f"restarted: {', '.join(found)}" if found else ""
 
     def keeps_version(self, playbook: str, *variables: str) -> str:
         """Check that every kubelet and API server still has the original version after a run. Returns any problem."""
@@ -95,8 +123,10 @@ class ReleasedCampaign:
         yield from run_steps(
             (
                 (f"`site` of {RELEASE} with `-e kube_version={VERSION}`", self.build),
+                (f"`backup_etcd` of {RELEASE}", self.back_up),
                 ("`upgrade` asks for a target and changes nothing", lambda: refused(self.play("upgrade"), *asks)),
-                ("`site`", lambda: self.keeps_version("site")),
+                ("`site` restarts no process, and then changes nothing", self.restarts_nothing),
+                (f"`restore_etcd` of the backup of {RELEASE}", self.lifecycle.restore),
                 ("`replace_node` for a lost cp1", self.replace),
                 ("`verify`", lambda: self.keeps_version("verify")),
                 ("`backup_etcd`, then `restore_cluster` after the loss of all control planes", self.restore),

@@ -13,7 +13,7 @@ from bench.store import Results, load
 from bench.tables import source_line
 from tests.faults.__main__ import CAMPAIGNS, run
 from tests.faults.install.sources import imports, is_control_plane_image
-from tests.faults.reports import report, summary
+from tests.faults.reports import history, report, summary
 from tests.faults.reports.report import SECTIONS, TARGET, render
 from tests.faults.reports.storing import store
 
@@ -38,8 +38,9 @@ def test_the_document_in_the_tree_has_every_section_that_it_is_not_said_to_lack(
 
 def test_the_summary_is_fresh_and_has_one_row_for_each_campaign() -> None:
     text = report.SUMMARY.read_text()
-    assert text == summary.render(TARGET.read_text())
-    assert [line.split("`")[1] for line in text.splitlines() if line.startswith("| `")] == list(SECTIONS)
+    assert text == report.render_summary(TARGET.read_text(), history.load(report.RESULTS))
+    rows = text.partition("## The release set")[0].splitlines()
+    assert [line.split("`")[1] for line in rows if line.startswith("| `")] == list(SECTIONS)
 
 
 @pytest.mark.parametrize(
@@ -52,8 +53,10 @@ def test_the_summary_is_fresh_and_has_one_row_for_each_campaign() -> None:
 )
 def test_the_summary_reports_failures(problems: list[str], verdict: str) -> None:
     steps = [{"name": "a step", "seconds": 1.0, "problem": problem} for problem in problems]
-    text = summary.render(render({"reset": results(*steps)}))
-    assert f"| `reset` | {summary.SUBJECTS['reset']} | - | today | p | {verdict} |" in text
+    text = summary.render(
+        render({"reset": {**results(*steps), "commit": "abc"}}), history.History("abc", {"abc": 0}), {}
+    )
+    assert f"| `reset` | {summary.SUBJECTS['reset']} | - | today | p | `abc` | {verdict} |" in text
     assert text.count("| Not run |") == len(SECTIONS) - 1
 
 
@@ -63,7 +66,7 @@ def test_some_points_are_a_part_until_all_were_run(monkeypatch: pytest.MonkeyPat
     monkeypatch.setattr(report, "write", lambda: None)
 
     def found(points: range | None) -> dict[str, Any]:
-        args = Namespace(points=points, point=None, focus="", before_each="")
+        args = Namespace(points=points, point=None, focus="", before_each="", seed=1)
         wanted = [row for row in rows if not points or row["number"] in points]
         monkeypatch.setitem(CAMPAIGNS, "restore", lambda *_: iter(wanted))
         assert run(None, ["restore"], args)
@@ -94,6 +97,8 @@ def test_a_long_campaign_goes_on_elsewhere_until_the_release_changes(
     monkeypatch.setattr(report, "RESULTS", tmp_path)
     monkeypatch.setattr(report, "write", lambda: None)
 
+    monkeypatch.setattr(report, "is_written", lambda _name: False)
+
     def part(number: int, **about: Any) -> dict[str, Any]:
         made = Results("alerts", "make faults", tmp_path)
         made.data.update(about)
@@ -109,7 +114,7 @@ def test_a_long_campaign_goes_on_elsewhere_until_the_release_changes(
 
 def test_the_document_shows_the_committed_figures() -> None:
     text = TARGET.read_text()
-    assert render({name: load(name, report.COMMITTED) for name in report.LONG}, text) == text
+    assert render({name: load(name, report.RESULTS) for name in SECTIONS}, text) == text
 
 
 def test_a_campaign_without_a_section_gets_one_that_grows_with_each_row(

@@ -1,0 +1,1 @@
+"""The campaigns that a release needs, and the command that runs them."""

@@ -1,0 +1,66 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which code a campaign ran on, and how much the product has changed since."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from lab.errors import LabError
+from lab.settings import CHECKOUT
+from lab.shell import output
+
+# Git pathspecs. Results and documentation are in neither, so committing them outdates nothing.
+PRODUCT = ("ansible.cfg", "site.yml", "meta", "playbooks", "plugins", "roles", ":!*.md")
+CODE = (*PRODUCT, "bench", "inventories", "lab", "requirements", "tests", ":!tests/faults/results")
+DIRTY = "-dirty"
+
+
+@dataclass(frozen=True)
+class Repository:
+    path: Path = CHECKOUT
+
+    def git(self, *words: str) -> str:
+        return output(["git", "-C", self.path, *words])
+
+    def last_commit(self, paths: Sequence[str] = ()) -> str:
+        """The latest commit that changed these paths, or HEAD."""
+        return self.git("log", "-1", "--format=%H", "--", *paths)[:8]
+
+    def uncommitted(self) -> list[str]:
+        """The files with code that differ from HEAD."""
+        lines = self.git("status", "--porcelain", "--untracked-files=all", "--", *CODE).splitlines()
+        return [line.split(maxsplit=1)[1] for line in lines]
+
+    def commit(self) -> str:
+        """HEAD, marked if any code differs from it."""
+        return self.last_commit() + (DIRTY if self.uncommitted() else "")
+
+    def changed_lines(self, commit: str, paths: Sequence[str] = PRODUCT) -> int | None:
+        """The lines added and removed between a commit and HEAD. None if the commit is dirty or not in this clone."""
+        if commit.endswith(DIRTY):
+            return None
+        try:
+            stat = self.git("diff", "--numstat", "--no-renames", commit, "HEAD", "--", *paths)
+        except LabError:
+            return None
+        # A binary file or a new file mode has no lines, and still counts as a change.
+        counts = (line.split()[:2] for line in stat.splitlines())
+        return sum(max(1, sum(int(count) for count in pair if count.isdigit())) for pair in counts)
+
+    def fingerprint(self) -> str:
+        """A hash of the product's files as they are on disk."""
+        digest = hashlib.sha256()
+        names = self.git("ls-files", "-z", "--cached", "--others", "--exclude-standard", "--", *PRODUCT).split("\0")
+        for name in sorted(names):
+            if (self.path / name).is_file():
+                digest.update(name.encode() + b"\0" + (self.path / name).read_bytes())
+        return digest.hexdigest()
+
+    def first_commit_with(self, text: str) -> str:
+        """The commit that added this text to the campaigns' pages, or ""."""
+        return self.git("log", "--reverse", "--format=%H", f"-S{text}", "--", "tests/faults/*.md")[:8]

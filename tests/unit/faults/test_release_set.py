@@ -1,0 +1,273 @@
+"""The release set runs real processes in a real clone here. Only the campaigns are stand-ins."""
+
+from __future__ import annotations
+
+import json
+import math
+import signal
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bench.recorded import parse
+from bench.store import load
+from lab.errors import LabError
+from tests.faults.__main__ import CAMPAIGNS, span
+from tests.faults.release import runner
+from tests.faults.release.__main__ import STILL_DUE, exit_status, run_due
+from tests.faults.release.frozen import RESULTS, FrozenCopy
+from tests.faults.release.schedule import Schedule, listing
+from tests.faults.release.selection import JOBS, LEFT_OUT, Job
+from tests.faults.reports import attempts, history, report, summary
+from tests.faults.reports.attempts import Attempt
+from tests.faults.reports.history import REWRITTEN_LINES, History
+from tests.faults.reports.provenance import Repository
+from tests.faults.reports.storing import record
+
+# Its name says what each campaign does. All log their arguments, and the product that they see.
+CAMPAIGN = """
+import json, os, pathlib, signal, subprocess, sys, time
+name, logs = sys.argv[1], pathlib.Path(".build/logs")
+with open(logs / "calls", "a") as stream:
+    print(*sys.argv[1:], pathlib.Path("site.yml").read_text().strip(), file=stream)
+if name == "edits":
+    pathlib.Path("../../../site.yml").write_text("edited")
+if name == "crashes":
+    sys.exit(7)
+if name == "hangs":
+    child = subprocess.Popen([sys.executable, "-c", "import time; time.sleep(60)"], start_new_session=True)
+    (logs / "child").write_text(str(child.pid))
+if name == "interrupts":
+    os.kill(os.getppid(), signal.SIGUSR1)
+if name in ("hangs", "interrupts"):
+    time.sleep(60)
+path = pathlib.Path(f"tests/faults/results/attempts/{name}.json")
+entries = json.loads(path.read_text())
+entries[-1] |= {"outcome": "failed"} if name == "fails" else {"outcome": "passed", "passed_seconds": 120}
+path.write_text(json.dumps(entries))
+path.parent.with_name(path.name).write_text("{}")
+"""
+MACHINE = {"cores": 2, "processor": "p", "memory_gib": 1.0, "system": "s", "kernel": "k"}
+
+
+def commit(repository: Repository, files: dict[str, str]) -> str:
+    for name, text in files.items():
+        (repository.path / name).parent.mkdir(parents=True, exist_ok=True)
+        (repository.path / name).write_text(text)
+    repository.git("add", "--all")
+    repository.git("-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "--message=change")
+    return repository.commit()
+
+
+@pytest.fixture
+def repository(tmp_path: Path) -> Repository:
+    made = Repository(tmp_path / "checkout")
+    made.path.mkdir()
+    made.git("init")
+    files = {"site.yml": "original\n", "Makefile": "venv:\n", ".gitignore": ".build\n__pycache__\n"}
+    files |= {"tests/__init__.py": "", "tests/faults/__main__.py": CAMPAIGN, f"{RESULTS}/details.md": ""}
+    commit(made, files)
+    return made
+
+
+def run_jobs(repository: Repository, *jobs: Job, minutes: float = math.inf) -> list[str]:
+    """Run the jobs that are due. Returns the campaigns' calls, with "down" for each removal of the lab."""
+    copy, schedule = FrozenCopy(repository), Schedule(repository, repository.path / RESULTS)
+    copy.create()
+    calls = copy.logs / "playbooks" / "calls"
+    calls.write_text("")
+    due = [status for status in map(schedule.status, jobs) if status.is_due]
+    runner.Runner(copy, 7, lambda: calls.write_text(calls.read_text() + "down\n"), lambda: None).run(due, minutes)
+    return [line.replace(" --seed 7", "").removesuffix(" original") for line in calls.read_text().splitlines()]
+
+
+def is_running(pid: str) -> bool:
+    return Path("/proc", pid, "exe").exists()
+
+
+def test_each_campaign_is_in_the_set_or_left_out() -> None:
+    left_out = [name for names in LEFT_OUT.values() for name in names.split()]
+    assert sorted([*{job.campaign for job in JOBS}, *left_out]) == sorted(CAMPAIGNS), "see release/selection.py"
+
+
+def test_the_set_takes_about_eight_hours_and_is_in_order() -> None:
+    assert sum(job.estimate for job in JOBS) <= 8.5 * 60
+    for number, job in enumerate(JOBS):
+        assert job.after in ("", *(earlier.campaign for earlier in JOBS[:number]))
+        assert job.shares in ("", JOBS[number - 1].campaign)
+        assert not job.points or span(job.selected) == list(job.points)
+
+
+def test_the_set_continues_after_a_failure_a_crash_and_a_hang(
+    repository: Repository, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(runner, "SPARE_MINUTES", 0.1)
+    jobs = [Job("fails", 1), Job("crashes", 1), Job("hangs", 0), Job("passes", 1)]
+    assert run_jobs(repository, *jobs) == [
+        "down",
+        "fails",
+        "down",
+        "crashes",
+        "down",
+        "hangs",
+        "down",
+        "passes",
+        "down",
+    ]
+    ended = [attempts.load(repository.path / RESULTS, job.campaign)[-1] for job in jobs]
+    assert [attempt.outcome for attempt in ended] == ["failed", "aborted", "aborted", "passed"]
+    assert [attempt.error for attempt in ended[1:3]] == ["exit status 7", "stopped after 0 min"]
+    assert not is_running((repository.path / ".build/release/playbooks/child").read_text())
+    assert exit_status([Schedule(repository, repository.path / RESULTS).status(job) for job in jobs]) == 1
+    assert run_jobs(repository, *jobs) == ["down"], "a resumed run must not spend its time on the same failures"
+
+
+def test_an_interrupted_job_stays_due_in_another_clone(repository: Repository, tmp_path: Path) -> None:
+    jobs = [Job("passes", 1), Job("interrupts", 1)]
+    handler = signal.signal(signal.SIGUSR1, signal.default_int_handler)
+    try:
+        with pytest.raises(KeyboardInterrupt):
+            run_jobs(repository, *jobs)
+    finally:
+        signal.signal(signal.SIGUSR1, handler)
+    assert (repository.path / ".build/release/playbooks/calls").read_text().endswith("down\n")
+    assert not (repository.path / RESULTS / "interrupts.json").exists()
+    commit(repository, {"docs/page.md": "text", "roles/README.md": "text"})
+    clone = Repository(tmp_path / "clone")
+    repository.git("clone", ".", str(clone.path))
+    statuses = [Schedule(clone, clone.path / RESULTS, exact=True).status(job) for job in jobs]
+    assert [status.is_due for status in statuses] == [False, True]
+    assert exit_status(statuses) == STILL_DUE
+    assert "2 min recorded  passed on " in listing(statuses)
+    assert "1 min estimate  no run on record" in listing(statuses)
+
+
+def test_a_slice_starts_only_what_fits(repository: Repository) -> None:
+    jobs = Job("long", 200), Job("needs-long", 1, after="long"), Job("short", 100, (1, 2, 5))
+    assert run_jobs(repository, *jobs, minutes=150) == ["down", "short --points 1-2,5", "down"]
+
+
+def test_a_cluster_is_shared_only_after_a_pass(repository: Repository) -> None:
+    jobs = Job("passes", 1), Job("second", 1, shares="passes"), Job("fails", 1), Job("fourth", 1, shares="fails")
+    expected = ["down", "passes --keep", "second --reuse", "down", "fails --keep", "down", "fourth", "down"]
+    assert run_jobs(repository, *jobs) == expected
+
+
+def test_campaigns_do_not_see_changes_to_the_checkout(repository: Repository) -> None:
+    assert run_jobs(repository, Job("edits", 1), Job("next", 1))[-2] == "next"
+    assert (repository.path / "site.yml").read_text() == "edited"
+    assert repository.commit().endswith("-dirty")
+    with pytest.raises(LabError, match=r"differ from it: site\.yml"):
+        run_due(repository, [Schedule(repository, repository.path / RESULTS).status(Job("other", 1))], math.inf)
+
+
+@pytest.mark.parametrize(
+    ("outcome", "files", "options", "is_due"),
+    [
+        ("passed", {"plugins/a.py": "\n" * REWRITTEN_LINES}, {}, False),
+        ("passed", {"plugins/a.py": "\n" * (REWRITTEN_LINES + 1)}, {}, True),
+        ("passed", {"plugins/a.py": "\n"}, {"exact": True}, True),
+        ("failed", {f"{RESULTS}/a.json": "{}", "tests/faults/RESULTS.md": "text"}, {}, False),
+        ("failed", {"README.md": "text"}, {"retry": True}, True),
+        ("failed", {"lab/a.py": "\n"}, {}, True),
+        ("unfinished", {"README.md": "text"}, {}, True),
+    ],
+)
+def test_what_makes_a_job_due_again(
+    repository: Repository, outcome: str, files: dict[str, str], options: dict[str, bool], is_due: bool
+) -> None:
+    results = repository.path / RESULTS
+    attempts.record(results, "soak", Attempt((), repository.commit(), 11, outcome))
+    commit(repository, files)
+    status = Schedule(repository, results, **options).status(Job("soak", 1, (3,)))
+    assert status.is_due == is_due
+    assert (status.seed("abcdef01") == 11) == (outcome != "passed")
+
+
+@pytest.mark.parametrize("suffix", ["-dirty", "0000"])
+def test_a_pass_on_unknown_code_does_not_count(repository: Repository, suffix: str) -> None:
+    results = repository.path / RESULTS
+    attempts.record(results, "soak", Attempt((), repository.commit() + suffix, 1, "passed"))
+    assert Schedule(repository, results).status(Job("soak", 1)).is_due
+
+
+def test_a_part_does_not_count_for_the_whole_campaign(repository: Repository) -> None:
+    results = repository.path / RESULTS
+    attempts.record(results, "soak", Attempt((1,), repository.commit(), 1, "passed"))
+    statuses = map(Schedule(repository, results).status, (Job("soak", 1), Job("soak", 1, (1, 2)), Job("soak", 1, (1,))))
+    assert [status.is_due for status in statuses] == [True, True, False]
+
+
+@pytest.fixture
+def results(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
+    monkeypatch.setattr(report, "RESULTS", tmp_path)
+    monkeypatch.setattr(report, "write", lambda: None)
+    return tmp_path
+
+
+def test_a_campaign_records_nothing_after_the_product_has_changed(repository: Repository, results: Path) -> None:
+    def rows() -> Iterator[dict[str, Any]]:
+        (repository.path / "README.md").write_text("documentation is not the product")
+        yield {"number": 1, "problem": ""}
+        (repository.path / "site.yml").write_text("edited")
+        yield {"number": 2, "problem": ""}
+
+    head = repository.commit()
+    with pytest.raises(LabError, match="changed during the campaign"):
+        record("reset", rows(), (), 1, repository)
+    stored = load("reset", results) or {}
+    assert (stored["commit"], stored["runs"]) == (head, [{"number": 1, "problem": ""}])
+    assert [attempt.outcome for attempt in attempts.load(results, "reset")] == ["aborted"]
+
+
+def test_a_failed_run_keeps_the_duration_of_the_last_pass(repository: Repository, results: Path) -> None:
+    attempts.record(results, "reset", Attempt((), "abc", 1, "passed", seconds=600))
+    assert not record("reset", [{"problem": "members differ"}], (), 1, repository)
+    (attempt,) = attempts.load(results, "reset")
+    assert (attempt.outcome, attempt.commit, attempt.passed_seconds) == ("failed", repository.commit(), 600)
+    with pytest.raises(LabError, match="no case"):
+        record("reset", [], (99,), 1, repository)
+
+
+def details(problem: str = "", **about: Any) -> str:
+    step = {"name": "a step", "seconds": 1.0, "problem": problem}
+    return report.render({"reset": {"date": "today", "command": "make", "machine": MACHINE, "runs": [step], **about}})
+
+
+OLDER_PART = {"1": "Monday, `make`, 2 cores (p), 1.0 GiB, s, Linux k."}
+
+
+@pytest.mark.parametrize(
+    ("text", "outcome", "cells"),
+    [
+        (details(commit="same"), "passed", "`same` | Passed"),
+        (details(commit="fixed"), "passed", "`fixed` (lines changed since: 3) | Passed"),
+        (details(commit="old"), "passed", "`old` (lines changed since: 9000) | Not run on this code. Earlier: passed"),
+        (details(commit="same-dirty"), "passed", "`same-dirty` | Not run on this code. Earlier: passed"),
+        (details("wrong"), "", "before `added` | Not run on this code. Earlier: **Failed** in 1 case"),
+        (details(commit="same"), "aborted", "`same` | **Failed** to finish"),
+        (details(commit="same"), "unfinished", "`same` | Interrupted"),
+        (details(), "aborted", "before `added` | **Failed** to finish"),
+        (
+            details(commit="same", origins=OLDER_PART),
+            "passed",
+            "`same` and older | Passed; some cases ran only on older code",
+        ),
+    ],
+    ids=lambda value: value if len(value) < 90 else "",
+)
+def test_a_row_claims_a_result_only_for_the_code_that_ran(text: str, outcome: str, cells: str) -> None:
+    known = History("head", {"same": 0, "fixed": 3, "old": 9000, "same-dirty": None}, {"today, `make`": "added"})
+    page = summary.render(text, known, {"reset": [Attempt((), "same", 1, outcome)] if outcome else []})
+    assert f"| today | p | {cells} |\n" in page
+
+
+def test_the_history_comes_from_git(repository: Repository, tmp_path: Path) -> None:
+    added = commit(repository, {f"{RESULTS}/details.md": details()})
+    changed = commit(repository, {"roles/a.yml": "1\n2\n"})
+    commit(repository, {"README.md": "text"})
+    assert history.update(tmp_path, parse(details()), repository) == History(changed, {}, {"today, `make`": added})
+    assert history.update(tmp_path, parse(details(commit=added)), repository).changed_lines == {added: 2}
+    assert json.loads((tmp_path / history.FILE).read_text())["compared_with"] == changed
