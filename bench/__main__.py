@@ -17,6 +17,7 @@ from bench import (
     gaps,
     join,
     operations,
+    pod_startup,
     pods,
     report,
     reruns,
@@ -34,6 +35,8 @@ from lab.settings import CHECKOUT, Settings, load, topology
 from lab.shell import say
 
 PARTS = (*report.SECTIONS, "report")
+# These measure the user's running lab, and leave it running.
+ON_RUNNING_LAB = ("reruns", "pod-startup")
 SCENARIOS = {"faults": faults.SCENARIOS, "operations": operations.SCENARIOS, "cilium": cilium.SCENARIOS}
 SCENARIO_NAMES = [scenario.name for scenarios in SCENARIOS.values() for scenario in scenarios]
 
@@ -46,7 +49,7 @@ def parser() -> argparse.ArgumentParser:
     top.add_argument("--source-times", type=int, default=2, help="rounds of the three sources of software")
     top.add_argument("--upgrade-pairs", type=int, default=1, help="pairs of upgrade.yml and upgrade.sh")
     top.add_argument("--pod-pairs", type=int, default=3, help="pairs of clusters with flannel and with Cilium")
-    top.add_argument("--times", type=int, default=5, help="repetitions of each fault, takeover and unchanged run")
+    top.add_argument("--times", type=int, default=5, help="repetitions of each fault, takeover, rerun and pod start")
     top.add_argument(
         "--scenario",
         action="append",
@@ -86,7 +89,7 @@ def measure_gaps(settings: Settings, part: str, args: argparse.Namespace) -> Non
 
 
 def selected_parts(args: argparse.Namespace) -> list[str]:
-    parts: list[str] = args.parts or [part for part in PARTS if part != "reruns" or args.old]
+    parts: list[str] = args.parts or [part for part in PARTS if part not in ON_RUNNING_LAB or args.old]
     if unknown := sorted(set(parts) - set(PARTS)):
         parser().error(f"no such part: {', '.join(unknown)}")
     if "reruns" in parts and not args.old:
@@ -101,6 +104,7 @@ def main() -> int:
     """Run the parts in order. If one fails, the others are still measured."""
     args = parser().parse_args()
     parts = selected_parts(args)
+    running_lab = load()
     # A separate lab, also for child processes, so that the user's lab is neither measured nor removed.
     os.environ["LAB_NAME"] = os.environ.get("BENCH_LAB_NAME", "bench")
     os.environ.pop("LAB_SUBNET", None)
@@ -110,6 +114,7 @@ def main() -> int:
         "small": lambda: site.small(settings, args.small_pairs),
         "scale": lambda: scale.compare(lambda: cluster_for(settings, site.FULL, "scale", args), args.times),
         "reruns": lambda: reruns.compare(args.old, args.inventory, args.times),
+        "pod-startup": lambda: pod_startup.campaign(running_lab, args.times),
         "join": lambda: join.campaign(cluster_for(settings, join.TOPOLOGY, "join", args)),
         "sources": lambda: sources.compare(settings, args.source_times),
         "upgrades": lambda: upgrades.compare(settings, args.upgrade_pairs),
@@ -130,7 +135,7 @@ def main() -> int:
         report.write()
     if "report" in parts:
         report.write()
-    if not args.keep and set(parts) - {"report", "reruns"}:
+    if not args.keep and set(parts) - {"report", *ON_RUNNING_LAB}:
         nodes.down(settings)
     return int(failed)
 

@@ -15,6 +15,7 @@ from bench.document import Section, compose
 from bench.failover import failover_section
 from bench.goals import CALLS_FIRST, CALLS_SECOND, Goal
 from bench.join import join_section
+from bench.pod_startup import startup_section
 from bench.pods_report import pods_section
 from bench.reruns import reruns_section
 from bench.scale_report import scale_section
@@ -48,6 +49,11 @@ def side_by_side(site: Mapping[int, float], bare: Mapping[int, float], second: M
     return table(["pair", "site.yml s", "baseline.sh s", "ratio", "second run s"], rows)
 
 
+def ratio_row(what: str, ours: Mapping[int, float], bare: Mapping[int, float]) -> list[object]:
+    """A ratio to a shell script has no goal, because it mostly shows how Ansible and the machines share the cores."""
+    return [what, ratio(matched(ours, bare)) or NOT_MEASURED, None, None]
+
+
 def site_section(data: Run) -> list[str]:
     """The section about site.yml, compared with baseline.sh, and its second run."""
     runs = data["runs"]
@@ -55,7 +61,7 @@ def site_section(data: Run) -> list[str]:
     seconds = of_kind(runs, "second")
     lines = ["## site.yml and the same commands by hand", "", *source_line(data), *side_by_side(site, bare, second)]
     figures = [
-        figure_row(Goal("site.yml / baseline.sh, median of the pairs", 1.0), ratio(matched(site, bare))),
+        ratio_row("site.yml / baseline.sh, median of the pairs", site, bare),
         *second_verdicts(seconds, list(site.values())),
     ]
     lines += table(["figure", "measured", "goal", "met"], figures)
@@ -152,7 +158,7 @@ def upgrades_section(data: Run) -> list[str]:
         "",
         *table(["pair", "upgrade.yml s", "upgrade.sh s", "ratio"], rows),
         *table(["figure", "measured", "goal", "met"],
-               [figure_row(Goal("upgrade.yml / upgrade.sh, median", 0.5), ratio(matched(ours, bare)))]),
+               [ratio_row("upgrade.yml / upgrade.sh, median", ours, bare)]),
         *table(["node", "upgrade.yml s", "upgrade.sh s"], each),
         *failures(data),
     ]  # fmt: skip
@@ -211,6 +217,7 @@ SECTIONS: dict[str, Section] = {
     "small": small_section,
     "scale": scale_section,
     "reruns": reruns_section,
+    "pod-startup": startup_section,
     "join": join_section,
     "sources": sources_section,
     "upgrades": upgrades_section,
@@ -237,7 +244,8 @@ SUBJECTS = {
     "site": "Installation and a rerun, compared with a shell script",
     "small": "The same with one worker",
     "scale": "`site` without changes, for up to 1,000 simulated hosts",
-    "reruns": "`site` without changes, compared with an older release and with `--check`",
+    "reruns": "`site` without changes and `status`, compared with the last release and with `--check`",
+    "pod-startup": "Pod startup time and its stages",
     "join": "Adding 20 workers in one run",
     "sources": "Installation from upstream, a mirror and a bundle",
     "upgrades": "An upgrade, compared with a shell script",

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from bench.recorded import BENCH, FAULTS, Row, Section, sections
+from bench.report import SECTIONS as BENCHMARKS
 from bench.tables import NOT_MEASURED
 
 from .source import load, page, table
@@ -43,9 +44,12 @@ def topics() -> Mapping[str, Mapping[str, Any]]:
 
 
 def section_of(figure: Figure) -> Section:
-    """The recorded results that a figure comes from."""
+    """The recorded results that a figure comes from. A benchmark that has not run yet has a section without text."""
     source, name = figure["from"]
-    return sections(SOURCES[source])[name]
+    recorded = sections(SOURCES[source])
+    if source == "bench" and name in BENCHMARKS and name not in recorded:
+        return Section(name, "", f"python3 -m bench {name}", (), "")
+    return recorded[name]
 
 
 def rows_of(figure: Figure, section: Section) -> list[Row]:
@@ -111,14 +115,17 @@ def render() -> str:
         found = [(figure, section_of(figure)) for figure in topic["figures"]]
         columns = {
             "Measurement": [figure["text"] for figure, _section in found],
-            "Result": [value(*pair) for pair in found],
+            "Result": [value(figure, section) if section.text else "Not measured yet" for figure, section in found],
             "Target": [target(*pair) for pair in found],
-            "Valid, invalid runs": [runs(*pair) for pair in found],
-            "CPU": [", ".join(section.processors) for _figure, section in found],
+            "Valid, invalid runs": [runs(figure, section) if section.text else "-" for figure, section in found],
+            "CPU": [", ".join(section.processors) or "-" for _figure, section in found],
             "Command": without_repeats([f"`{section.command}`" for _figure, section in found]),
         }
-        processors = set(columns["CPU"])
-        cpu = f"CPU: {columns.pop('CPU')[0]}.\n" if len(processors) == 1 else ""
+        processors = set(columns["CPU"]) - {"-"}
+        cpu = ""
+        if len(processors) == 1:
+            cpu = f"CPU: {processors.pop()}.\n"
+            del columns["CPU"]
         used = {head: cells for head, cells in columns.items() if set(cells) != {"-"}}
         rows = list(zip(*used.values(), strict=True))
         lines += [f"## {title}\n", topic["intro"], "", cpu, *table(tuple(used), rows)]

@@ -5,13 +5,14 @@
 #   row       the start of the first cell of those rows
 #   pattern   a regular expression to apply to the section's text, if there is no `take`
 #   show      the format of the result
-#   target    the goal, if the row has no `goal` column
+#   target    the goal, if the row has no `goal` column; "-" if it has none
 #   headline  the row's text in the README, if it appears there. It must name its conditions
 #   headline_show  the format of the result in the README, if `show` needs the introduction of its topic
 Durations:
   intro: |-
     Times exclude downloads, and repeated runs show the median. The [baseline scripts](../bench/README.md#baselines) run the same
-    commands without any checks. On two shared cores, Ansible's own CPU time adds to every duration, so the ratios depend on the CPU.
+    commands without any checks. On two shared cores, Ansible's own CPU time adds to every duration, so the ratios to them depend on the CPU
+    and have no target. The comparisons with the last release alternate between both versions on one cluster.
   figures:
     - text: "Install and verify a cluster"
       headline: "Install and verify a cluster, without downloads"
@@ -19,12 +20,27 @@ Durations:
       from: [bench, site]
       take: ["ratio", "site.yml s"]
       show: "{1} s, {0} times the script"
-      target: "1.0 times"
+      target: "-"
     - text: "Rerun `site` without changes"
       from: [bench, reruns]
-      take: ["measured"]
-      row: "site / site at"
-      show: "{} times release 0.2.0"
+      row: "site, wall time"
+      show: "{} times the last release"
+      target: "1.0 times"
+    - text: "The controller's CPU time for it"
+      from: [bench, reruns]
+      row: "site, controller CPU time"
+      show: "{} times the last release"
+      target: "1.0 times"
+    - text: "Run `status`"
+      from: [bench, reruns]
+      row: "status, wall time"
+      show: "{} times the last release"
+      target: "1.0 times"
+    - text: "The controller's CPU time for it"
+      from: [bench, reruns]
+      row: "status, controller CPU time"
+      show: "{} times the last release"
+      target: "1.0 times"
     - text: "CPU time of each worker's join, on all machines, when 20 join a single control plane at once"
       from: [bench, join]
       take: ["CPU s per worker"]
@@ -35,7 +51,7 @@ Durations:
       from: [bench, upgrades]
       take: ["ratio", "upgrade.yml s"]
       show: "{1} s, {0} times the script"
-      target: "0.5 times"
+      target: "-"
     - text: "Restore a 100 MB snapshot, until the first successful write"
       from: [faults, restore]
       pattern: 'the playbook took (\d+) s'
@@ -45,6 +61,36 @@ Durations:
       from: [bench, failover]
       take: ["measured"]
       row: "a worker loses power, until its pod is ready elsewhere, median"
+Pod startup:
+  intro: |-
+    As in the Kubernetes SLO, the time runs from a pod's creation until a watch reports its container as started, without image
+    pulls. The stages are medians. *Sandbox* lasts from scheduling until the container exists, and includes the volumes and the
+    pod network. *Status* is the kubelet's delay in reporting the start.
+
+    `verify` starts a pod on up to six nodes at once, runs its other checks meanwhile, and reports the slowest pod in whole seconds.
+    In the lab those nodes share two cores, so its figure includes their competition for CPU time.
+  figures:
+    - {text: "One pod at a time, 99th percentile", from: [bench, pod-startup], row: "one at a time,", target: "5 s"}
+    - text: "Its stages"
+      from: [bench, pod-startup]
+      row: "one at a time"
+      take: &stages ["scheduling s", "sandbox s", "container s", "status s"]
+      show: &show_stages "Scheduling {} s, sandbox {} s, container start {} s, status {} s"
+      target: "-"
+    - text: "One pod on every node at once, 99th percentile"
+      from: [bench, pod-startup]
+      row: "one on every node at once,"
+      target: "5 s"
+    - text: "Their stages"
+      from: [bench, pod-startup]
+      row: "one on every node at once"
+      take: *stages
+      show: *show_stages
+      target: "-"
+    - text: "The slowest probe pod of `verify`, with each node limited to one core"
+      from: [faults, operations]
+      pattern: 'pod startup: slowest of \d+ pods: (\d+) s'
+      target: "5 s"
 API gaps:
   intro: |-
     A *gap* is the longest time that a client waits for a successful response. Four clients read or write through the VIP, on new or

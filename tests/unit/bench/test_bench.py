@@ -108,13 +108,13 @@ def test_report_of_good_runs() -> None:
     runs = [run for pair in range(3) for run in (site(pair, 40.0), baseline(pair, 50.0), second(pair, 8.0))]
     runs[0]["cpu_seconds"] = 70
     text = render({"site": results("site", *runs)})
-    assert "| site.yml / baseline.sh, median of the pairs | 0.8 | ≤ 1 | yes |" in text
+    assert "| site.yml / baseline.sh, median of the pairs | 0.8 | - | - |" in text
     assert "| site.yml | 70 | 35 |" in text
     assert "| second run, tasks that changed something, most | 0 | ≤ 0 | yes |" in text
     assert "Failed runs: none of 9." in text
     assert (
-        "Not measured yet: small, scale, reruns, join, sources, upgrades, faults, operations, cilium, failover, vrrp, "
-        "pods." in text
+        "Not measured yet: small, scale, reruns, pod-startup, join, sources, upgrades, faults, operations, cilium, "
+        "failover, vrrp, pods." in text
     )
 
 
@@ -127,7 +127,9 @@ def test_a_part_without_raw_figures_keeps_its_section() -> None:
     assert "| 1 | 60.0 | 50.0 | 1.20 |" in old
     assert "| 1 | 90.0 | 50.0 | 1.80 |" in new
     assert "60.0" not in new
-    unmeasured = "small, scale, reruns, join, sources, upgrades, faults, operations, cilium, failover, pods"
+    unmeasured = (
+        "small, scale, reruns, pod-startup, join, sources, upgrades, faults, operations, cilium, failover, pods"
+    )
     assert f"Not measured yet: {unmeasured}." in new
 
 
@@ -146,15 +148,23 @@ def test_the_join_rate_is_compared_with_the_limit_of_the_cores() -> None:
     assert "| 400 s | ≤ 24 s (50 workers per minute) | **no** |" in text
 
 
-def test_reruns_are_compared_with_the_older_site_and_with_the_current_one() -> None:
-    walls = {"older site": 10.0, "site": 7.5, "reboot": 12.0}
-    runs = [{"kind": kind, "failed": False, "wall": wall, "cpu_seconds": 9} for kind, wall in walls.items()]
+def rerun(kind: str, wall: float, controller: float = 4.0) -> dict[str, Any]:
+    return {"kind": kind, "failed": False, "wall": wall, "controller_seconds": controller, "cpu_seconds": 9}
+
+
+def test_reruns_are_compared_with_the_last_release_and_with_the_current_site() -> None:
+    runs = [rerun("older site", 10.0), *(rerun("site", wall, 5.0) for wall in (7.0, 7.5, 30.0)), rerun("reboot", 12.0)]
+    runs += [rerun("older status", 5.0), rerun("status", 5.5, 2.0)]
     runs.append({"kind": "site", "failed": True, "wall": 60.0, "error": "the run changed something"})
-    text = render({"reruns": {**results("reruns", *runs), "old": "bb5b03f8"}})
-    assert "| site / site at bb5b03f8 | 0.75 | ≤ 0.8 | yes |" in text
+    text = render({"reruns": {**results("reruns", *runs), "old": "b23d1f26"}})
+    assert "| site, wall time / b23d1f26 | 0.75 | ≤ 1 | yes |" in text
+    assert "| status, wall time / b23d1f26 | 1.1 | ≤ 1 | **no** |" in text
     assert "| reboot --check / site | 1.6 | ≤ 1.5 | **no** |" in text
     assert "| upgrade --check / site | not measured |" in text
-    assert "Failed runs: 1 of 4" in text
+    assert "Failed runs: 1 of 8" in text
+    published = [one for topic in figures.topics().values() for one in topic["figures"] if one["from"][1] == "reruns"]
+    shown = [figures.value(figure, parse(text)["reruns"]).split()[0] for figure in published]
+    assert shown == ["0.75", "1.25", "1.10", "0.50"]
 
 
 def fake_reruns(folder: Path, monkeypatch: pytest.MonkeyPatch, old_status: int) -> list[tuple[str, str]]:
@@ -177,12 +187,15 @@ def fake_reruns(folder: Path, monkeypatch: pytest.MonkeyPatch, old_status: int) 
     return runs
 
 
-def test_reruns_measure_each_checkout_after_it_has_settled(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_reruns_alternate_and_settle_after_each_switch(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     runs = fake_reruns(tmp_path, monkeypatch, old_status=0)
     reruns.compare(tmp_path, tmp_path, times=2)
-    assert runs[:3] == [("old", "site")] * 3
-    assert runs[3:] == [("new", name) for name in ("site", "site", *reruns.CHECKS, "site", *reruns.REPEATED)]
-    assert "Failed runs: none of 14." in render({"reruns": store.load("reruns", tmp_path)})
+    old, new = ([(which, name) for name in ("site", "site", "status")] for which in ("old", "new"))
+    assert runs[:12] == [*old, *new, *new[1:], *old, ("new", "site")]
+    assert runs[12:] == [("new", name) for name in (*reruns.CHECKS, *reruns.REPEATED)]
+    stored = store.load("reruns", tmp_path) or {}
+    assert [run["kind"] for run in stored["runs"][:4]] == ["older site", "older status", "site", "status"]
+    assert "Failed runs: none of 18." in render({"reruns": stored})
 
 
 def test_reruns_restore_the_cluster_if_the_older_site_fails(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -190,15 +203,6 @@ def test_reruns_restore_the_cluster_if_the_older_site_fails(tmp_path: Path, monk
     with pytest.raises(LabError, match="the last line"):
         reruns.compare(tmp_path, tmp_path, times=1)
     assert runs == [("old", "site"), ("new", "site")]
-
-
-def test_the_measurements_page_can_read_the_reruns() -> None:
-    walls = {"older site": 10.0, "site": 7.5, "upgrade": 9.0, "rolling_restart": 10.5, "reboot": 12.0}
-    runs = [{"kind": kind, "failed": False, "wall": wall, "cpu_seconds": 9} for kind, wall in walls.items()]
-    section = parse(render({"reruns": {**results("reruns", *runs), "old": "bb5b03f8"}}))["reruns"]
-    (figure,) = [one for topic in figures.topics().values() for one in topic["figures"] if one["from"][1] == "reruns"]
-    assert figures.value(figure, section).startswith("0.75 times")
-    assert figures.target(figure, section) == "0.8 times"
 
 
 @pytest.mark.parametrize(
@@ -222,7 +226,7 @@ def test_the_summary_is_fresh_and_has_one_row_for_each_part() -> None:
 
 
 def test_the_summary_reports_missed_goals() -> None:
-    assert "**missed 1 of " in summary(render({"site": results("site", site(0, 90.0), baseline(0, 50.0))}))
+    assert "**missed 1 of " in summary(render({"site": results("site", site(0, 90.0), second(0, 30.0))}))
 
 
 def test_some_rows_alone_do_not_replace_a_whole_section() -> None:
@@ -243,7 +247,7 @@ def test_report_tells_what_went_wrong() -> None:
     }
     runs = [site(0, 90.0), baseline(0, 50.0), second(0, 30.0, 2, ("cp1: etcd",)), bad]
     text = render({"site": results("site", *runs)})
-    assert "| site.yml / baseline.sh, median of the pairs | 1.8 | ≤ 1 | **no** |" in text
+    assert "| site.yml / baseline.sh, median of the pairs | 1.8 | - | - |" in text
     assert "| second run, tasks that changed something, most | 2 | ≤ 0 | **no** |" in text
     assert "| second run, processes restarted, most | 1 | ≤ 0 | **no** |" in text
     assert "| second run, wall, median | 30 s | ≤ 12 s (5 % of the first run or 12 s) | **no** |" in text
