@@ -39,6 +39,7 @@ class Job:
 
 # The campaigns that most changes affect come first, so that their failures show early.
 JOBS = (
+    Job("model", 3),
     Job("released", 30),
     Job("upgrade", 14),
     Job("upgrades-killed", 30, after="upgrade"),
@@ -66,7 +67,7 @@ JOBS = (
 LEFT_OUT = {
     "The release set or `make test-all` runs the same playbooks, with fewer variants": (
         "interrupted colocated lifecycle worker partition reset reset-keys rotate-key retired-key losses-external "
-        "etcd-truth snapshot-flips model"
+        "etcd-truth snapshot-flips"
     ),
     "They take from half an hour to several hours. Run those whose subject has changed": (
         "anywhere-site anywhere-remove anywhere-replace external-etcd operations rotate_ca diagnosis alerts addons "
