@@ -40,6 +40,9 @@ def included_files(path: Path, text: str) -> Iterator[Path]:
     # A variable such as roll_change names a task file without its suffix.
     for name in re.findall(r'(?m)^ +\w+: "?(\w+/[\w{}. ]+)"?$', text):
         yield from PLAYBOOKS.glob(f"tasks/{wildcards(name)}.yml")
+    # So does a string in an expression, such as the default of that variable.
+    for name in re.findall(r"'(\w+/\w+)'", text):
+        yield from PLAYBOOKS.glob(f"tasks/{name}.yml")
 
 
 @cache
@@ -76,7 +79,6 @@ def role_files(path: Path, text: str) -> Iterator[Path]:
 
 def ansible_references(path: Path, text: str) -> Iterator[Path]:
     yield from included_files(path, text)
-    yield from (PLAYBOOKS / "tasks" / f"{name}.yml" for name in re.findall(r"'(\w+/\w+)'", text))
     yield path.with_suffix(".meta.yml")
     if path.name.endswith(".meta.yml"):
         yield from (PLAYBOOKS / "options" / f"{name}.yml" for name in ("common", *re.findall(r"\w+", text)))

@@ -5,26 +5,19 @@
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 
 import pytest
 
-from tests.unit.plays.rehearsal import ROOT, Rehearsal
+from tests.consistency.recipe import add_example
+from tests.unit.plays.rehearsal import Rehearsal
 from tests.unit.plays.test_power_plays import powered, story
-
-FILE = re.compile(r"^\*\*\d\. [^`\n]+, `([\w/.]+\.(?:py|yml))`,[^`]*(?:`[^`]+`[^`]*)*?```\w+\n(.*?)```", re.S | re.M)
 
 
 @pytest.fixture
 def plays(tmp_path: Path) -> Rehearsal:
     plays = powered(tmp_path)
-    files = dict(FILE.findall((ROOT / "CONTRIBUTING.md").read_text()))
-    assert len(files) == 4
-    for name, text in files.items():
-        path = plays.own_collection() / name
-        path.parent.mkdir(exist_ok=True)
-        path.write_text(text)
+    add_example(plays.own_collection())
     # This stands in for fstrim, and notes its call like a module.
     fstrim = plays.folder / "bin" / "fstrim"
     fstrim.write_text(f"""#!/bin/sh\necho '["fstrim", "here", {{}}, false]' >>{plays.folder}/calls.jsonl\n""")
