@@ -169,6 +169,9 @@ def test_the_changelog_starts_with_this_version_and_has_every_version_added() ->
     releases = re.findall(r"^## (\d+\.\d+\.\d+)\b", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)
     assert releases[0] == load(ROOT / "galaxy.yml")["version"]
     assert len(releases) == len(set(releases))
+    # A release's own commit cannot contain its hash, so only the newest heading may lack one.
+    with_commit = re.findall(r"^## (\S+) \([0-9a-f]{8}\) ", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)
+    assert set(releases[1:]) <= set(with_commit)
     sources = [path.read_text() for pattern in ("*/*.py", "*/*.yml") for path in (ROOT / "plugins").glob(pattern)]
     assert set(re.findall(r"version_added: (\S+)", "\n".join(sources))) <= set(releases)
 
