@@ -1,0 +1,140 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Today's plans and host steps continue from the files that an earlier release has left on a host."""
+
+from __future__ import annotations
+
+from dataclasses import asdict, replace
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.rollback import parse_armed
+from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.host import EndpointHost
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_endpoint_change
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.stopped_pods import is_fenced
+from ansible_collections.quorum.kubeadm.plugins.module_utils.interrupted.static_pods import recover, restore_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import component_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import StaticPodRunner
+from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.host_status import CONFIG_PATH, parse_config
+from ansible_collections.quorum.kubeadm.plugins.module_utils.move import host as move_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.power import record as power_record
+from ansible_collections.quorum.kubeadm.plugins.module_utils.power.reboot_plan import plan_reboot
+from ansible_collections.quorum.kubeadm.plugins.module_utils.power.startup_plan import plan_startup
+from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile import host as restored_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.plan import RestoredNode, plan_reconcile
+from tests.unit.doubles.api import FakeApi
+from tests.unit.doubles.static_pods import FakeStaticPods
+from tests.unit.plugins.module_utils.drills import test_drill_failure as drills
+from tests.unit.plugins.module_utils.endpoint import test_endpoint_plan as endpoints
+from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
+from tests.unit.plugins.module_utils.power import test_power_plan as power
+from tests.unit.released.samples import load
+
+
+def powered_cluster(name: str, folder: Path, boots: dict[str, str]) -> power.PoweredCluster:
+    """The sample's records a minute later. boots: the machines that have booted since."""
+    sample = load(name)
+    records = {host: power_record.read_record(sample.host(folder, host)) for host in sample.hosts}
+    states = {
+        host: {"record": asdict(record), "boot": boots.get(host, record.boot)} for host, record in records.items()
+    }
+    cluster = power.cluster_of("cp1 cp2 cp3 w1", **states)
+    return replace(cluster, now=datetime.fromtimestamp(sample.written + 60, UTC))
+
+
+@pytest.mark.parametrize(("boots", "order"), [({}, "cp3 cp1 w1"), ({"cp3": "second/7"}, "cp1 w1")])
+def test_a_resumed_reboot_reboots_no_machine_twice(tmp_path: Path, boots: dict[str, str], order: str) -> None:
+    plan = plan_reboot(powered_cluster("b1871e9f/reboot", tmp_path, boots), power.EVERYTHING)
+    assert (plan.groups["kube_roll"][0], power.rebooted(plan)) == ("cp3", order)
+
+
+def test_startup_uncordons_the_node_that_was_shut_down(tmp_path: Path) -> None:
+    plan = plan_startup(powered_cluster("b1871e9f/shutdown", tmp_path, {"w1": "second/7"}))
+    assert [name for name, inputs in plan.inputs.items() if inputs["uncordon"]] == ["w1"]
+
+
+def test_an_endpoint_change_is_resumed_and_then_retired(tmp_path: Path) -> None:
+    sample = load("b1871e9f/endpoint_change")
+    switching, switched = (read_endpoint_change(sample.host(tmp_path, name)) for name in ("w1", "w2"))
+    changes = {name: {"change": switching} for name in endpoints.ROLES}
+    changes["w1"]["restart_due"] = True
+    resumed = endpoints.plan(endpoints.switched(**changes))
+    assert (resumed.is_refused, resumed.groups["kubelet"]) == (False, ["w1"])
+    assert resumed.values["last_record"]["previous"] == switched["previous"]
+
+    finished = endpoints.switched(**{name: {"change": switched} for name in endpoints.ROLES})
+    assert endpoints.plan(finished).groups == {}
+    retiring = endpoints.plan(finished, retire=True).values["first_record"]
+    assert (retiring["stage"], retiring["previous"]["server"]) == ("retiring", endpoints.OLD)
+
+
+def test_a_kubelet_whose_restart_is_due_is_restarted_although_its_file_is_new(tmp_path: Path) -> None:
+    host = load("b1871e9f/endpoint_change").host(tmp_path, "w1")
+    host.programs["systemctl"] = ok()
+    steps = EndpointHost(host, 0)
+    steps.lease_problem = lambda _since: ""
+    assert [steps.switch_kubelet(endpoints.NEW), steps.switch_kubelet(endpoints.NEW)] == [True, False]
+    assert len([command for command in host.commands() if "restart" in command]) == 1
+
+
+def test_a_move_knows_the_old_address_that_only_its_record_has(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    host = load("b1871e9f/move").host(tmp_path, "w1")
+    monkeypatch.setattr(move_host, "KubeadmHost", lambda _lock: host)
+    steps = move_host.MoveHost(move_host.MoveSettings("w1", [], [], 0))
+    move = steps.move_to(["10.0.0.121"])
+    assert (move.old, steps.recorded("pods")) == (("10.0.0.2",), ("10.0.0.121",))
+    assert not steps.record(move, recreated=False, effects=False)
+    assert steps.move_to(["10.0.0.2"]).old == ("10.0.0.121",)
+
+
+def stopped_control_plane(name: str, folder: Path) -> tuple[FakeHost, FakeStaticPods]:
+    host = load("b23d1f26/stopped_pods").host(folder, name)
+    Path(host.real(paths.STATIC_PODS)).mkdir(parents=True)
+    pods = FakeStaticPods({})
+    for file in Path(host.real(paths.STATIC_PODS_KEPT)).glob("*.yaml"):
+        pods.aside[file.stem] = file.read_text()
+    return host, pods
+
+
+@pytest.mark.parametrize(("name", "starts"), [("cp1", True), ("cp2", False)])
+def test_the_pods_of_an_interrupted_restart_start_and_fenced_ones_do_not(
+    tmp_path: Path, name: str, starts: bool
+) -> None:
+    host, pods = stopped_control_plane(name, tmp_path)
+    saved = pods.saved_manifests()
+    assert (len(saved), is_fenced(host)) == (4, not starts)
+    recover(host, StaticPodRunner(pods, 60, pods.clock.now, pods.clock.sleep), effects=True)
+    assert (pods.running, pods.aside) == ((saved, {}) if starts else ({}, saved))
+
+
+def test_saved_component_files_are_brought_back(tmp_path: Path) -> None:
+    host = load("b1871e9f/component_files_update").host(tmp_path, "cp1")
+    restore_files(host)
+    assert list(component_files.read_files(host).values()) == [b"level: Metadata\n"]
+
+
+def test_reconcile_prints_the_command_of_an_interrupted_restore(tmp_path: Path) -> None:
+    node = RestoredNode(**restored_host.read_node(load("b23d1f26/restore").host(tmp_path, "cp1"), FakeApi))
+    with pytest.raises(RefusedError, match="A restore was interrupted") as refusal:
+        plan_reconcile({"cp1": node}, ["cp1"], "flannel")
+    for words in ("kubeadm.restore_etcd", "snapshot=/backups/etcd.db", "lost_nodes=cp3", "confirm=kubernetes"):
+        assert words in refusal.value.next_step
+
+
+def test_a_drill_is_ended_from_its_record(tmp_path: Path) -> None:
+    armed = parse_armed(load("bb5b03f8/armed_drill").host(tmp_path, "cp2").read_text(paths.DRILL_RECORD))
+    machine = drills.started("control_plane")
+    assert machine.pods.aside
+    machine.runner().end(armed)
+    machine.pods.wait_until_healthy(60)
+    assert (machine.pods.running, machine.stopped, machine.state) == (drills.OLD, set(), None)
+
+
+def test_the_configuration_of_the_host_metrics(tmp_path: Path) -> None:
+    config = parse_config(load("bb5b03f8/host_metrics").host(tmp_path, "cp1").read_text(CONFIG_PATH))
+    assert (config.roles, config.address, config.api_port) == (("control_plane", "etcd"), "192.0.2.11", 6443)
