@@ -17,7 +17,7 @@ argument_specs:
     option_sets: [roll, drain, drain_aliases, gates, daemon_sets, upgrade, serving]
     options:
       nodes:
-        description: Restart only these nodes, separated by commas.
+        description: Restart only these nodes, separated by commas. A name that starts with V(!) is excluded.
         default_text: all
         metavar: cp1,w1
         source: extra_vars

@@ -42,8 +42,28 @@
   vars:
     roll_operation: restart
   tasks:
-    - name: Plan | Plan the run and group the nodes
+    - name: Plan | Plan the run
       ansible.builtin.import_tasks: tasks/roll/plan.yml
+
+    # An upgrade cannot run these two checks, because the new kubeadm and kubelet are not installed yet.
+    - name: Plan | Check that kubeadm accepts the configuration
+      quorum.kubeadm.static_pods:
+        config: "{{ __kube_control_plane_init_documents }}"
+      vars:
+        kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls if __cluster.external_etcd else [] }}"
+      check_mode: true
+      changed_when: false # a dry run
+      when: inventory_hostname in __plan.plan.control_planes
+      any_errors_fatal: true
+
+    - name: Plan | Check that the kubelets accept their settings
+      ansible.builtin.import_tasks: tasks/kubelet/drop_ins.yml
+      check_mode: true
+      when: inventory_hostname in __plan.plan.todo
+      any_errors_fatal: true
+
+    - name: Plan | Start the record, and group the nodes
+      ansible.builtin.import_tasks: tasks/roll/start.yml
 
 - name: Nodes | Restart the nodes one at a time
   ansible.builtin.import_playbook: phases/roll_nodes.yml

@@ -14,13 +14,19 @@ argument_specs:
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.upgrade -i INVENTORY -e kube_version=VERSION
     option_sets: [roll, drain, drain_aliases, gates, daemon_sets, upgrade]
-    unused_options: [nodes, restart_pods]
+    unused_options: [restart_pods]
     options:
       kube_version:
         description: Target Kubernetes version. Required unless the inventory sets it.
         type: str
         default_text: from the inventory
         metavar: VERSION
+      nodes:
+        description: >-
+          Upgrade only these nodes, separated by commas. A name that starts with V(!) is excluded. A worker is refused until
+          every control plane is upgraded or selected.
+        default_text: all
+        metavar: cp1,w1
       roll_until:
         aliases: [upgrade_until]
       roll_batch:

@@ -4,6 +4,7 @@
 # Changes: The versions of Kubernetes, stacked etcd, CoreDNS and kube-proxy.
 #   --check                                   Print all findings and the plan
 #   -e kube_version=VERSION                   Target Kubernetes version (from the inventory)
+#   -e nodes=cp1,w1                           Upgrade only these nodes, separated by commas (all)
 #   -e roll_until=HOST                        Stop after this node, and leave the rest unchanged
 #   -e roll_batch=N                           Number or percentage of workers to take out of service at a time (1)
 #   -e upgrade_stage_batch=N                  Number or percentage of workers that download the new software in parallel (10)
@@ -43,8 +44,11 @@
     roll_operation: upgrade
     roll_any_addon: "{{ lookup('quorum.kubeadm.option', 'upgrade_allow_unsupported_addons') }}"
   tasks:
-    - name: Plan | Plan the run and group the nodes
+    - name: Plan | Plan the run
       ansible.builtin.import_tasks: tasks/roll/plan.yml
+
+    - name: Plan | Start the record, and group the nodes
+      ansible.builtin.import_tasks: tasks/roll/start.yml
 
 # One control plane at a time, because importing images is heavy on disk and CPU.
 - name: Software | Copy the release to the control planes

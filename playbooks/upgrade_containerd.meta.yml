@@ -15,13 +15,17 @@ argument_specs:
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.upgrade_containerd -i INVENTORY
     option_sets: [roll, drain, drain_aliases, gates, daemon_sets, upgrade]
-    unused_options: [nodes, restart_pods]
+    unused_options: [restart_pods]
     options:
       kube_bundle_containerd_version:
         description: Version of containerd to install, as an intermediate step.
         type: str
         default_text: the one pinned for C(kube_version)
         metavar: VERSION
+      nodes:
+        description: Upgrade only these nodes, separated by commas. A name that starts with V(!) is excluded.
+        default_text: all
+        metavar: cp1,w1
       roll_until:
         aliases: [upgrade_until]
       roll_batch:

@@ -4,6 +4,7 @@
 # Changes: The container runtime.
 #   --check                                    Print all findings and the plan
 #   -e kube_bundle_containerd_version=VERSION  Version of containerd to install, as an intermediate step (the one pinned for kube_version)
+#   -e nodes=cp1,w1                            Upgrade only these nodes, separated by commas (all)
 #   -e roll_until=HOST                         Stop after this node, and leave the rest unchanged
 #   -e roll_batch=N                            Number or percentage of workers to take out of service at a time (1)
 #   -e allow_downtime=true                     Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
@@ -38,8 +39,11 @@
   vars:
     roll_operation: containerd
   tasks:
-    - name: Plan | Plan the run and group the nodes
+    - name: Plan | Plan the run
       ansible.builtin.import_tasks: tasks/roll/plan.yml
+
+    - name: Plan | Start the record, and group the nodes
+      ansible.builtin.import_tasks: tasks/roll/start.yml
 
 - name: Software | Copy the release to every outdated node
   hosts: "{{ groups['kube_upgrade_stage'] | default([]) }}"

@@ -9,16 +9,28 @@ argument_specs:
     topic: Upgrade and reconfigure
     position: 5
     changes: Members that run a different version.
+    check_mode: Print all findings and the plan.
     imports: [verify]
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.upgrade_etcd -i INVENTORY -e kube_version=VERSION
-    unused_options: [roll_pools, roll_batches]
+    unused_options:
+      [roll_pools, roll_batch, roll_batches, drain_policy, drain_seconds, drain_wait_seconds, drain_unmanaged, addon_gate_seconds,
+       addon_gates_skip]
     options:
       kube_version:
         description: Target Kubernetes version. Required unless the inventory sets it.
         type: str
         default_text: from the inventory
         metavar: VERSION
+      nodes:
+        description: Upgrade only these members, separated by commas. A name that starts with V(!) is excluded.
+        default_text: all
+        metavar: etcd1
+      roll_until:
+        description: Stop after this member, and leave the rest unchanged.
+      allow_downtime:
+        description: Accept API downtime with fewer than three members.
+        aliases: [etcd_allow_downtime]
       roll_only:
         description: Upgrade only the members in these inventory groups, separated by commas.
         metavar: zone_a

@@ -2,7 +2,8 @@
 # Reads everything that the plan of a rolling operation needs. Changes nothing. The plan's step turns the results into a
 # ClusterSnapshot, and reports whatever did not respond. Each part lists its variables.
 #   inspect_balancers   optional: false if the plan does not need the state of HAProxy
-#   inspect_drains      optional: false if the operation evicts no pod. Pools and task files then do not apply either
+#   inspect_drains      optional: false if the operation evicts no pod
+#   inspect_pools       optional: whether pools and task files apply (inspect_drains)
 - name: inspect | Read the hosts
   ansible.builtin.import_tasks: inspect/hosts.yml
 
@@ -32,4 +33,4 @@
   ansible.builtin.include_tasks: roll/options.yml
   vars:
     roll_default_batch: "{{ lookup('quorum.kubeadm.option', 'roll_batch') }}"
-  when: __inspection.has_pool_options and inspect_drains | default(true)
+  when: __inspection.has_pool_options and inspect_pools | default(inspect_drains) | default(true)

@@ -22,12 +22,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot 
     LoadBalancer,
     Machine,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.checks import UpgradeScope, check
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import KubernetesUpgrade, NodeOperation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.order import (
     SERVERS,
     NodeToUpgrade,
     UpgradeOrder,
+    UpgradeStep,
     UpgradeTarget,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import UpgradeRequest, plan_upgrade
@@ -151,23 +151,56 @@ class UpgradeCase:
 
     def machine(self, node: NodeToUpgrade) -> Machine:
         roles = (node.role, ETCD) if node.is_control_plane and self.target.etcd else (node.role,)
-        report = {} if node.name in self.reinstalled else {"kubernetes": {"kubelet_conf": {"server": "https://vip"}}}
-        return Machine(node.name, roles, self.unreachable.get(node.name, ""), report, ApiNode(node.name, node.ready))
+        kubernetes = {
+            "kubelet_conf": {"server": "https://vip"},
+            "manifests": node.images,
+            "marker": {"action": "upgrade", "started": 1} if node.interrupted else None,
+        }
+        report = {} if node.name in self.reinstalled else {"kubernetes": kubernetes}
+        api_node = ApiNode(node.name, node.ready, node.kubelet, cordoned=node.cordoned)
+        return Machine(node.name, roles, self.unreachable.get(node.name, ""), report, api_node)
+
+    def load_balancers(self) -> tuple[LoadBalancer, ...]:
+        """With the drains of the nodes' `out_of_service`."""
+        healthy = {node.name: True for node in self.nodes if node.is_control_plane}
+        balancers = {given.name: given for given in self.balancers}
+        for node in self.nodes:
+            for name in node.out_of_service:
+                before = balancers.get(name) or balancer(name, healthy)
+                backends = {**before.backends, node.name: BalancerBackend(up=False, drained=True)}
+                balancers[name] = replace(before, backends=backends)
+        return tuple(balancers.values())
+
+    def snapshot(self) -> ClusterSnapshot[Machine]:
+        machines = {node.name: self.machine(node) for node in self.nodes}
+        for name in (*self.unreachable, *self.missing):
+            machines.setdefault(name, Machine(name, (WORKER,), self.unreachable.get(name, "")))
+        return ClusterSnapshot(
+            tuple(machines.values()),
+            datetime.now(UTC),
+            ApiStatus(versions={node.name: node.api for node in self.nodes if node.is_control_plane}),
+            self.etcd,
+            self.etcd_problem,
+            balancers=self.load_balancers(),
+        )
+
+    def plan(self, until: str = "") -> OperationPlan:
+        options = RollOptions(until=until, allow_downtime=self.allow_downtime)
+        request = UpgradeRequest(KubernetesUpgrade(self.target.version), options, self.target.etcd)
+        return plan_upgrade(self.snapshot(), request)
 
 
 def findings_of(case: UpgradeCase) -> list[Finding]:
-    machines = {node.name: case.machine(node) for node in case.nodes}
-    for name in (*case.unreachable, *case.missing):
-        machines.setdefault(name, Machine(name, (WORKER,), case.unreachable.get(name, "")))
-    snapshot = ClusterSnapshot(
-        tuple(machines.values()),
-        datetime.now(UTC),
-        ApiStatus(versions={node.name: node.api for node in case.nodes if node.is_control_plane}),
-        case.etcd,
-        case.etcd_problem,
-        balancers=case.balancers,
-    )
-    return check(UpgradeScope(snapshot, tuple(case.nodes), case.target), allow_downtime=case.allow_downtime)
+    return list(case.plan().findings)
+
+
+def make_order(
+    nodes: Sequence[NodeToUpgrade], target: UpgradeTarget, members: Cluster, until: str = ""
+) -> UpgradeOrder:
+    """The order in the plan of an upgrade."""
+    values = UpgradeCase(nodes, target, members).plan(until).values
+    names = {key: tuple(values[key]) for key in ("control_planes", "workers", "finishing", "done", "later")}
+    return UpgradeOrder(**names, steps=tuple(UpgradeStep(**step) for step in values["steps"]))
 
 
 @dataclass

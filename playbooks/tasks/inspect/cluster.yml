@@ -1,4 +1,5 @@
 ---
+#   inspect_gates   optional: false if no add-on can delay the operation
 - name: inspect | cluster | Read the API
   ansible.builtin.import_tasks: api.yml
 
@@ -33,4 +34,4 @@
 
 - name: inspect | cluster | Check the installed add-ons
   ansible.builtin.import_tasks: ../addons/check_gates.yml
-  when: __inspected_api.cluster is defined
+  when: __inspected_api.cluster is defined and inspect_gates | default(true)

@@ -30,6 +30,8 @@
       ignored_checks: "{{ kube_ignore_preflight_errors | quorum.kubeadm.as_list }}"
       allow_deprecated: "{{ lookup('quorum.kubeadm.option', 'upgrade_allow_deprecated_apis') }}"
       allow_unsupported_addons: "{{ roll_any_addon | default(omit) }}"
+      stable_seconds: "{{ kubelet_stable_seconds | default(omit) }}"
+      worker_stable_seconds: "{{ lookup('quorum.kubeadm.option', 'upgrade_worker_stable_seconds') }}"
   register: __plan
   run_once: true
 
@@ -56,39 +58,3 @@
   when: __plan.plan.runs_kubeadm and __plan.plan.updates is truthy
   delegate_to: "{{ kube_api_via }}"
   run_once: true
-
-# An upgrade cannot run this check, because the new kubeadm is not installed yet.
-- name: roll | plan | Check that kubeadm accepts the configuration
-  quorum.kubeadm.static_pods:
-    config: "{{ __kube_control_plane_init_documents }}"
-  vars:
-    kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls if __cluster.external_etcd else [] }}"
-  check_mode: true
-  changed_when: false # a dry run
-  when: roll_operation == 'restart' and inventory_hostname in __plan.plan.control_planes
-  any_errors_fatal: true
-
-# An upgrade cannot run this check either, because the old kubelet does not know the new feature gates.
-- name: roll | plan | Check that the kubelets accept their settings
-  ansible.builtin.import_tasks: ../kubelet/drop_ins.yml
-  check_mode: true
-  when: roll_operation == 'restart' and inventory_hostname in __plan.plan.todo
-  any_errors_fatal: true
-
-- name: roll | plan | Start the record
-  quorum.kubeadm.step:
-    name: upgrade_record
-    args:
-      event: started
-      path: >-
-        {{ lookup('quorum.kubeadm.option', 'upgrade_record_directory', default=lookup('quorum.kubeadm.record_directory', '.upgrades', kube_cluster_name)) }}/{{
-           now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{ kube_version | quorum.kubeadm.as_version }}
-      cluster: "{{ kube_cluster_name }}"
-      plan: "{{ __plan.plan }}"
-      findings: "{{ __plan.findings }}"
-  register: __upgrade_record
-  when: __plan.members is truthy
-  run_once: true
-
-- name: roll | plan | Group the hosts
-  ansible.builtin.import_tasks: ../schedule.yml

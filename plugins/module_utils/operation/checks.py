@@ -61,9 +61,9 @@ def not_needed(machine: Machine) -> Finding:
     return warning(machine.name, "unreachable", found, "Repair or remove it. This run does not need it")
 
 
-def unreachable(machine: Machine, if_lost: str = "") -> Finding:
+def unreachable(machine: Machine) -> Finding:
     name = machine.name
-    if_lost = if_lost or NextStep(replace_first(name), OR, ". Or ", remove_first(name))
+    if_lost = NextStep(replace_first(name), OR, ". Or ", remove_first(name))
     return fatal(
         name, "unreachable", f"it does not respond: {machine.problem}", reach_or(name, machine.problem, if_lost)
     )
@@ -201,8 +201,7 @@ def check_quorum(
     The members of `unfinished` count as healthy from the start, and those of `repaired` after their turn.
     """
     if not snapshot.etcd.members:
-        found = f"cannot read the etcd members: {snapshot.etcd_problem or 'no member responded'}"
-        yield fatal("", "etcd", found, NextStep("Fix this problem, ", AGAIN))
+        yield unreadable_etcd(snapshot)
         return
     healthy = set(unfinished)
     reasons: dict[str, list[str]] = {}
@@ -215,6 +214,11 @@ def check_quorum(
             healthy.add(name)
     for reason, names in reasons.items():
         yield _etcd_finding(snapshot, host_list(names), reason)
+
+
+def unreadable_etcd(snapshot: Snapshot) -> Finding:
+    found = f"cannot read the etcd members: {snapshot.etcd_problem or 'no member responded'}"
+    return fatal("", "etcd", found, NextStep("Fix this problem, ", AGAIN))
 
 
 def _assuming_healthy(etcd: Cluster, names: Collection[str]) -> Cluster:

@@ -67,7 +67,7 @@ def plan_roll(
     changing = set(roll.changing)
     inputs = {name: {"changes": name in changing} for name in (*roll.order.hosts, *own.inputs)}
     return OperationPlan(
-        findings=sorted([*common, *findings, *own.findings]),
+        findings=sorted({*common, *findings, *own.findings}),
         lines=[*(own.lines or _summary(snapshot, work, roll, title, step)), *_notes(snapshot, work, roll)],
         groups={ROLL_GROUP: list(roll.order.hosts), **own.groups},
         inputs={name: {**shared, **own.inputs.get(name, {})} for name, shared in inputs.items()},

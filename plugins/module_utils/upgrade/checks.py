@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Check that the cluster can be upgraded to the target version now. Pure."""
+"""The checks that a change of the nodes' software adds to the common ones. Pure."""
 
 from __future__ import annotations
 
@@ -9,17 +9,16 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from ..common.findings import Finding, fatal
-from ..common.lost_machine import leave_out, remove_first, replace_first
+from ..common.lost_machine import leave_out, reach_or, remove_first, replace_first
 from ..common.next_steps import OR, Manual, NextStep, Rerun, SetVariable, Shell, join_steps
 from ..common.unchecked import mapping
 from ..common.version import Version, known_version, parse_version
-from ..operation import checks as shared
-from ..operation.checks import AGAIN, Snapshot
-from ..operation.snapshot import CONTROL_PLANE, ETCD, Machine
+from ..operation.checks import AGAIN, Snapshot, serves_only_clients
+from ..operation.snapshot import CONTROL_PLANE, Machine
 from ..releases import version_skew as skew
 from ..releases.versions import release_for
 from ..site.evidence import traces
-from .order import TODO, NodeToUpgrade, UpgradeTarget, state_of
+from .order import NodeToUpgrade, UpgradeTarget
 
 
 @dataclass(frozen=True)
@@ -38,41 +37,29 @@ class UpgradeScope:
     def api_versions(self) -> list[Version]:
         return [version for node in self.control_planes if (version := known_version(node.api))]
 
-    @property
-    def todo(self) -> list[str]:
-        return [node.name for node in self.nodes if state_of(node, self.target) == TODO]
+
+def check(cluster: UpgradeScope) -> list[Finding]:
+    return [*_reinstalled_nodes(cluster), *_versions(cluster)]
 
 
-def check(cluster: UpgradeScope, noun: str = "upgrade", *, allow_downtime: bool = False) -> list[Finding]:
-    """noun: the operation, for the messages."""
-    snapshot = cluster.snapshot
-    findings = list(_lost_machines(cluster))
-    findings += _versions(cluster)
-    if cluster.todo:
-        findings += _health(cluster, allow_downtime=allow_downtime)
-        # A load balancer keeps running, even on a node that is upgraded.
-        roles = (CONTROL_PLANE, ETCD)
-        findings += shared.check_downtime(snapshot, cluster.todo, noun, allowed=allow_downtime, roles=roles)
-    return findings
-
-
-def _lost_machines(cluster: UpgradeScope) -> Iterator[Finding]:
-    """Machines that do not respond, that were reinstalled, or that have not joined."""
-    snapshot = cluster.snapshot
-    for machine in snapshot.unreachable:
-        if shared.serves_only_clients(snapshot, machine):
-            yield shared.not_needed(machine)
-        else:
-            yield shared.unreachable(machine, _if_lost(cluster, machine))
-    for machine in (machine for machine in snapshot.nodes if not machine.problem):
-        if machine.node is None and not _join_version(cluster):
-            found = "it is not a node of the cluster, and cannot join before the upgrade is finished"
-            yield fatal(machine.name, "node", found, NextStep("First ", leave_out(machine.name)))
-        elif machine.node and not machine.is_ready and not traces(machine.facts.kubernetes):
+def _reinstalled_nodes(cluster: UpgradeScope) -> Iterator[Finding]:
+    for machine in cluster.snapshot.nodes:
+        if machine.node and not (machine.problem or machine.is_ready or traces(machine.facts.kubernetes)):
             step = NextStep("If it was reinstalled, ", _if_lost(cluster, machine))
             yield fatal(machine.name, "node", "a fresh machine responds at the address of this node", step)
-        else:
-            yield from shared.check_joined(snapshot, machine)
+
+
+def advice(cluster: UpgradeScope) -> dict[tuple[str, str], str]:
+    """The next steps that replace those of the common findings. No machine can join in the middle of an upgrade."""
+    snapshot = cluster.snapshot
+    steps: dict[tuple[str, str], str] = {}
+    for machine in snapshot.machines:
+        name = machine.name
+        if machine.problem and not serves_only_clients(snapshot, machine):
+            steps[name, "unreachable"] = reach_or(name, machine.problem, _if_lost(cluster, machine))
+        elif machine.is_node and machine.node is None and not _join_version(cluster):
+            steps[name, "node"] = NextStep("It cannot join before the upgrade is finished. First ", leave_out(name))
+    return steps
 
 
 def _join_version(cluster: UpgradeScope) -> str:
@@ -98,21 +85,6 @@ def _if_lost(cluster: UpgradeScope, machine: Machine) -> NextStep:
         return remove
     options = {} if version == cluster.target.version else {"kube_version": version}
     return NextStep(replace_first(name, **options), OR, ". Or ", remove)
-
-
-def _health(cluster: UpgradeScope, *, allow_downtime: bool) -> Iterator[Finding]:
-    snapshot, todo = cluster.snapshot, set(cluster.todo)
-    unfinished = {node.name for node in cluster.nodes if node.is_unfinished}
-    for node in (node for node in cluster.nodes if node.is_unfinished):
-        yield shared.resumed(
-            node.name, "its static pods are being changed" if node.interrupted else "it is out of service"
-        )
-    yield from shared.check_nodes(snapshot, unfinished, snapshot.by_name)
-    restarting = [node.name for node in cluster.control_planes if node.name in todo]
-    yield from shared.check_quorum(snapshot, restarting, unfinished=unfinished, allow_downtime=allow_downtime)
-    if not cluster.target.etcd:
-        yield from shared.check_external_quorum(snapshot)
-    yield from shared.check_balancers(snapshot, unfinished)
 
 
 def _versions(cluster: UpgradeScope) -> list[Finding]:

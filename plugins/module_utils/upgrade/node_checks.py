@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterator
 
 from ..common.findings import Finding
 from ..common.version import parse_version
-from ..operation.checks import Snapshot, check_identities
+from ..operation.checks import Snapshot
 from ..operation.snapshot import CONTROL_PLANE
 from ..site import live_inputs
 from ..site.node_address import check_address, lost_addresses, settings_before_move
@@ -37,9 +37,8 @@ def check_hosts(
 
 
 def check_inventory(snapshot: Snapshot, operation: NodeOperation) -> Iterator[Finding]:
-    """Check that each host is the node that the inventory names, and find settings that this run would not apply."""
+    """Check that each host has its node's address, and find settings that this run would not apply."""
     playbook = live_inputs.UPGRADE if operation.CHANGES_VERSION else live_inputs.ROLLING_RESTART
-    yield from check_identities(snapshot)
     for machine in snapshot.responding:
         facts = machine.facts
         yield from check_address(machine.name, (), facts)

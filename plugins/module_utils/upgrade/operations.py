@@ -11,11 +11,12 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from ..common.findings import Finding, fatal
-from ..common.next_steps import OR, NextStep, Playbook, SetVariable
+from ..common.next_steps import OR, NextStep, Playbook, Rerun, SetVariable
 from ..common.text_tables import host_list
 from ..common.unchecked import mapping
 from ..common.version import known_version, parse_version
 from ..operation.checks import Snapshot
+from ..operation.order import RollOptions
 from ..operation.snapshot import CONTROL_PLANE, Machine
 from ..releases.versions import component, containerd_for
 from . import containerd
@@ -37,6 +38,8 @@ class NodeOperation(ABC):
     STEP: ClassVar[str] = RESTART
     CHANGES_VERSION: ClassVar[bool] = False
     RUNS_KUBEADM: ClassVar[bool] = True
+    # Whether a node that the options leave out still needs this operation afterwards.
+    HAS_TARGET: ClassVar[bool] = True
 
     @abstractmethod
     def title(self, running: str, target: UpgradeTarget) -> str:
@@ -47,7 +50,7 @@ class NodeOperation(ABC):
         """The nodes to process although they run `version`."""
 
     @abstractmethod
-    def check(self, snapshot: Snapshot, order: UpgradeOrder) -> Iterator[Finding]:
+    def check(self, snapshot: Snapshot, order: UpgradeOrder, options: RollOptions) -> Iterator[Finding]:
         """The checks that only this operation needs."""
 
     @property
@@ -68,19 +71,13 @@ class KubernetesUpgrade(NodeOperation):
     def restarts(self, _snapshot: Snapshot) -> Collection[str]:
         return ()
 
-    def check(self, snapshot: Snapshot, order: UpgradeOrder) -> Iterator[Finding]:
+    def check(self, snapshot: Snapshot, order: UpgradeOrder, options: RollOptions) -> Iterator[Finding]:
         target = parse_version(self.version)
         for name in order.todo:
             yield from containerd.check_minimum(_runtime(snapshot.by_name[name]), target)
-        waiting = [name for name in snapshot.names(CONTROL_PLANE) if name in order.later]
+        waiting = set(order.later).intersection(snapshot.names(CONTROL_PLANE))
         if waiting and order.workers:
-            found = "roll_only leaves it out, but a kubelet must not be newer than any API server"
-            yield fatal(
-                host_list(waiting),
-                "pools",
-                found,
-                SetVariable("roll_only").saying("Add kube_control_plane to roll_only"),
-            )
+            yield _workers_too_early(waiting, options)
         if order.todo or order.later:
             running = snapshot.api.versions.values()
             yield from addon_findings(snapshot.workloads.addons, target, running, allowed=self.allow_unsupported_addons)
@@ -88,11 +85,12 @@ class KubernetesUpgrade(NodeOperation):
 
 @dataclass(frozen=True)
 class RollingRestart(NodeOperation):
-    # None selects all nodes.
+    # For the released step upgrade_plan, which names the nodes. None means all.
     nodes: Sequence[str] | None = None
 
     NAME = NOUN = "restart"
     UNTOUCHED = "not selected"
+    HAS_TARGET = False
 
     def title(self, running: str, _target: UpgradeTarget) -> str:
         return f"Rolling restart of Kubernetes {running}"
@@ -100,7 +98,7 @@ class RollingRestart(NodeOperation):
     def restarts(self, snapshot: Snapshot) -> Collection[str]:
         return [machine.name for machine in snapshot.nodes] if self.nodes is None else self.nodes
 
-    def check(self, snapshot: Snapshot, _order: UpgradeOrder) -> Iterator[Finding]:
+    def check(self, snapshot: Snapshot, _order: UpgradeOrder, _options: RollOptions) -> Iterator[Finding]:
         yield from _check_names(snapshot, self.nodes or ())
         yield from _check_version_stays(snapshot, self.version)
 
@@ -109,7 +107,7 @@ class RollingRestart(NodeOperation):
 class ContainerdUpgrade(NodeOperation):
     # The version to install, or "" for the one that is pinned for `version`.
     containerd: str = ""
-    # None selects the outdated nodes.
+    # For the released step upgrade_plan, which names the nodes. None means the outdated ones.
     nodes: Sequence[str] | None = None
     # The hosts whose inventory sets containerd_restrict_oom_score_adj.
     restricts_oom_score: Collection[str] = ()
@@ -135,7 +133,7 @@ class ContainerdUpgrade(NodeOperation):
         running = machine.node.runtime if machine.node else ""
         return containerd.needs_upgrade(installed, parse_version(self.containerd_target), running)
 
-    def check(self, snapshot: Snapshot, order: UpgradeOrder) -> Iterator[Finding]:
+    def check(self, snapshot: Snapshot, order: UpgradeOrder, _options: RollOptions) -> Iterator[Finding]:
         yield from _check_names(snapshot, self.nodes or ())
         yield from _check_version_stays(snapshot, self.version)
         target, pinned = parse_version(self.containerd_target), component(self.version, "containerd")
@@ -144,6 +142,15 @@ class ContainerdUpgrade(NodeOperation):
             runtime = _runtime(snapshot.by_name[name], kept)
             yield from containerd.check_step(runtime, target, pinned)
             yield from containerd.check_settings(runtime)
+
+
+def _workers_too_early(control_planes: Collection[str], options: RollOptions) -> Finding:
+    reason = "leaves it out, but a kubelet must not be newer than any API server"
+    if options.nodes is None:
+        step: str = SetVariable("roll_only").saying("Add kube_control_plane to roll_only")
+        return fatal(host_list(control_planes), "pools", f"roll_only {reason}", step)
+    step = NextStep("Upgrade the control planes first: ", Rerun(nodes=",".join(sorted(control_planes))))
+    return fatal(host_list(control_planes), "skew", f"the selection {reason}", step)
 
 
 def _runtime(machine: Machine, kept_settings: Collection[str] = ()) -> containerd.NodeRuntime:

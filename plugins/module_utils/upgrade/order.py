@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The order of an upgrade, and the steps on each node. Pure.
+"""The nodes that an upgrade has to change, and the steps on each. Pure.
 
 No state is kept between runs, because the running versions show what is done. The next run therefore resumes an
 interrupted one, and does not drain or restart a finished node again.
@@ -12,12 +12,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from ..common.pools import Pools
 from ..common.text_tables import natural
 from ..common.version import image_version, known_version
 from ..etcd.quorum import Cluster, Member, quorum
-from ..operation.order import after, in_turn
-from ..operation.snapshot import CONTROL_PLANE, Machine
+from ..operation.schedule import Roll
+from ..operation.snapshot import CONTROL_PLANE
 from ..releases.versions import component
 
 # FINISH means that the node is upgraded but not yet back in service.
@@ -94,7 +93,7 @@ class UpgradeOrder:
     # Upgraded nodes that only need to return to service.
     finishing: tuple[str, ...] = ()
     done: tuple[str, ...] = ()
-    # Nodes that roll_until or roll_only leaves for a later run.
+    # Nodes that the options leave for a later run.
     later: tuple[str, ...] = ()
     steps: tuple[UpgradeStep, ...] = ()
 
@@ -133,52 +132,32 @@ def state_of(node: NodeToUpgrade, target: UpgradeTarget) -> str:
     return FINISH if node.is_unfinished else DONE
 
 
-def make_order(
-    nodes: Sequence[NodeToUpgrade], target: UpgradeTarget, etcd: Cluster, until: str = "", pools: Pools | None = None
-) -> UpgradeOrder:
-    """Order control planes before workers. Within each, unfinished nodes go first and the etcd leader goes last."""
-    pools = pools or Pools()
-    states = {node.name: state_of(node, target) for node in nodes}
-    states |= {name: FINISH for name in pools.pending if states.get(name) == DONE}
+def order_of(roll: Roll, nodes: Sequence[NodeToUpgrade], target: UpgradeTarget, etcd: Cluster) -> UpgradeOrder:
+    """Divide the machines of the run by role, and add their steps."""
     by_name = {node.name: node for node in nodes}
-    unfinished = {node.name for node in nodes if node.is_unfinished}
-    machines = [Machine(node.name, (node.role,)) for node in nodes if states[node.name] == TODO]
-    todo = [by_name[name] for name in in_turn(machines, etcd, first=[unfinished])]
-    planes, later_planes = pools.select([node.name for node in todo if node.is_control_plane], unfinished)
-    workers, later_workers = pools.arrange([node.name for node in todo if not node.is_control_plane], unfinished)
-    finishing = sorted((name for name, state in states.items() if state == FINISH), key=natural)
+    later = (*roll.later, *roll.left_out)
     order = UpgradeOrder(
-        tuple(planes),
-        tuple(workers),
-        tuple(finishing),
-        tuple(sorted((name for name, state in states.items() if state == DONE), key=natural)),
-        (*later_planes, *later_workers),
+        control_planes=tuple(name for name in roll.changing if by_name[name].is_control_plane),
+        workers=tuple(name for name in roll.changing if not by_name[name].is_control_plane),
+        finishing=roll.finishing,
+        done=tuple(sorted(set(by_name).difference(roll.order.hosts, later), key=natural)),
+        later=later,
     )
-    order = _up_to(order, until)
-    return replace(order, steps=_steps(order, by_name, target, etcd))
-
-
-def _up_to(order: UpgradeOrder, until: str) -> UpgradeOrder:
-    """Defer the nodes after `until`, or all nodes if it is done. Upgraded nodes always return to service."""
-    if until not in (*order.done, *order.todo):
-        return order
-    later = [name for name in after(order.todo, until) if name not in order.finishing]
-    return replace(
-        order,
-        control_planes=tuple(name for name in order.control_planes if name not in later),
-        workers=tuple(name for name in order.workers if name not in later),
-        later=(*later, *order.later),
-    )
+    return replace(order, steps=_steps(order, roll.changing, by_name, target, etcd))
 
 
 def _steps(
-    order: UpgradeOrder, nodes: Mapping[str, NodeToUpgrade], target: UpgradeTarget, etcd: Cluster
+    order: UpgradeOrder,
+    changing: Sequence[str],
+    nodes: Mapping[str, NodeToUpgrade],
+    target: UpgradeTarget,
+    etcd: Cluster,
 ) -> tuple[UpgradeStep, ...]:
     steps: list[UpgradeStep] = []
     for name in order.finishing:
         steps.append(UpgradeStep(name, "return to service (nothing else is left to do)"))
     total = sum(node.is_control_plane for node in nodes.values())
-    for name in (*order.control_planes, *order.workers):
+    for name in changing:
         if is_at_target(replace(nodes[name], restart=False), target):
             steps += _restart_steps(nodes[name], total, target.restart_step)
         elif nodes[name].is_control_plane:

@@ -9,25 +9,28 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
-from ..common.findings import Finding, fatal
-from ..common.next_steps import OR, NextStep, Rerun, UnsetVariable
+from ..common.findings import Finding
 from ..common.report_rows import counted
-from ..common.text_tables import host_list
 from ..common.unchecked import mapping
 from ..errors import InputError
-from ..operation import checks as shared
 from ..operation.checks import Snapshot
-from ..operation.order import ROLL_GROUP, RollOptions, RollOrder
+from ..operation.duration import Pace
+from ..operation.order import RollOptions
 from ..operation.plan import OperationPlan, PlanTable
+from ..operation.rolling import OwnPlan, plan_roll
+from ..operation.schedule import Roll, Work
 from ..operation.snapshot import CONTROL_PLANE, ETCD, WORKER
 from ..releases.versions import REGISTRY, images
+from ..site import maintenance as parts
 from . import kubeadm_checks
-from .checks import UpgradeScope, check
+from .checks import UpgradeScope, advice, check
 from .node_checks import check_hosts, check_inventory
 from .operations import NodeOperation
-from .order import NodeToUpgrade, UpgradeOrder, UpgradeTarget, make_order
+from .order import TODO, NodeToUpgrade, UpgradeOrder, UpgradeTarget, order_of, state_of
 
 INTERRUPTED = "upgrade"
+# For the estimate: the change of one node, without its stability wait.
+WORKER_SECONDS, CONTROL_PLANE_SECONDS = 15, 75
 
 
 @dataclass(frozen=True)
@@ -40,14 +43,43 @@ class UpgradeRequest:
     allow_deprecated: bool = False
     # The kubeadm preflight checks to ignore.
     ignored_checks: Collection[str] = ()
+    # How long a control plane and a worker must stay healthy, for the estimate.
+    stable_seconds: float = 15
+    worker_stable_seconds: float = 5
 
 
 def plan_upgrade(snapshot: Snapshot, request: UpgradeRequest) -> OperationPlan:
+    operation = request.operation
+    external_etcd = not any(ETCD in machine.roles for machine in snapshot.having(CONTROL_PLANE))
+    target = replace(UpgradeTarget.of(operation.version, external_etcd, request.etcd_tag), restart_step=operation.STEP)
+    scope = UpgradeScope(snapshot, nodes_to_upgrade(snapshot, operation.restarts(snapshot)), target)
+    due = [snapshot.by_name[node.name] for node in scope.nodes if state_of(node, target) == TODO]
+    work = _work(scope, request)
     if snapshot.api.problem:
-        return OperationPlan([*shared.check_api(snapshot), *map(shared.unreachable, snapshot.unreachable)])
-    planner = _UpgradePlanner(snapshot, request)
-    return OperationPlan(
-        sorted(planner.findings()), planner.lines(), planner.groups(), planner.inputs(), planner.values()
+        return plan_roll(snapshot, request.options, due, work=work).unless_refused()
+    return plan_roll(
+        snapshot, request.options, due, work=work, own_plan=lambda roll: _UpgradePlanner(scope, request, roll).plan()
+    )
+
+
+def _work(scope: UpgradeScope, request: UpgradeRequest) -> Work:
+    operation, names = request.operation, [machine.name for machine in scope.snapshot.nodes]
+    nodes = scope.nodes
+    if request.options.nodes is not None and not operation.HAS_TARGET:
+        # If the operator has named others, a node that only waits for a restart returns to service as it is.
+        nodes = tuple(replace(node, restart=False) for node in nodes)
+    return Work(
+        noun=operation.NOUN,
+        # A load balancer keeps running, even on a node that is changed.
+        stops=(parts.PODS, parts.KUBELET, parts.API_SERVER, *([parts.ETCD] if scope.target.etcd else [])),
+        pace=Pace(WORKER_SECONDS + request.worker_stable_seconds, CONTROL_PLANE_SECONDS + request.stable_seconds),
+        candidates=names,
+        # The versions of every node are checked, and recorded at the end.
+        needs=names,
+        # A kubelet must not be newer than any API server.
+        control_planes_first=operation.CHANGES_VERSION,
+        interrupted={node.name: "its static pods are being changed" for node in scope.nodes if node.interrupted},
+        half_changed={node.name for node in nodes if state_of(node, scope.target) == TODO},
     )
 
 
@@ -73,15 +105,13 @@ def nodes_to_upgrade(snapshot: Snapshot, restarts: Collection[str] = ()) -> tupl
 
 
 class _UpgradePlanner:
-    def __init__(self, snapshot: Snapshot, request: UpgradeRequest) -> None:
-        self.snapshot, self.request = snapshot, request
-        self.operation, self.options = request.operation, request.options
-        self.version = request.operation.version
-        external_etcd = not any(ETCD in machine.roles for machine in snapshot.having(CONTROL_PLANE))
-        target = UpgradeTarget.of(self.version, external_etcd, request.etcd_tag)
-        self.target = replace(target, restart_step=self.operation.STEP)
-        self.nodes = nodes_to_upgrade(snapshot, self.operation.restarts(snapshot))
-        self.order = make_order(self.nodes, self.target, snapshot.etcd, self.options.until, self.options.pools)
+    def __init__(self, scope: UpgradeScope, request: UpgradeRequest, roll: Roll) -> None:
+        snapshot = scope.snapshot
+        self.scope, self.snapshot, self.request = scope, snapshot, request
+        self.operation, self.version = request.operation, request.operation.version
+        self.nodes, self.target = scope.nodes, scope.target
+        roll = roll if self.operation.HAS_TARGET else replace(roll, left_out=())
+        self.order = order_of(roll, self.nodes, self.target, snapshot.etcd)
         self.drained = (*self.order.control_planes, *self.order.workers)
         self.running = sorted({node.api for node in self.nodes if node.api})
         self.cluster = _as_stored(snapshot, self.order)
@@ -91,43 +121,28 @@ class _UpgradePlanner:
         self.coredns_patch = kubeadm_checks.coredns_patch(self.cluster, self.upgraded_addons)
         self.has_work = bool(self.order.todo or self.addons)
 
+    def plan(self) -> OwnPlan:
+        return OwnPlan(
+            list(self.findings()), self.lines(), self.groups(), self.inputs(), self.values(), advice=advice(self.scope)
+        )
+
     def findings(self) -> Iterator[Finding]:
         snapshot, request, order = self.snapshot, self.request, self.order
-        scope = UpgradeScope(snapshot, self.nodes, self.target)
-        yield from check(scope, self.operation.NOUN, allow_downtime=self.options.allow_downtime)
-        yield from self._check_until()
-        yield from self.operation.check(snapshot, order)
+        yield from check(self.scope)
+        yield from self.operation.check(snapshot, order, request.options)
         if order.todo or order.later:
             yield from check_hosts(
                 snapshot, self.operation, request.ignored_checks, allow_deprecated=request.allow_deprecated
             )
             yield from check_inventory(snapshot, self.operation)
-            yield from shared.check_drains(snapshot, self.drained, self.options)
         if self.operation.CHANGES_VERSION and self.has_work:
             inventory = {machine.name for machine in snapshot.nodes}
             yield from kubeadm_checks.check_coredns(self.cluster, self.version)
             yield from kubeadm_checks.check_coredns_changes(self.cluster, self.version)
             yield from kubeadm_checks.check_other_nodes(self.cluster, inventory, self.version)
 
-    def _check_until(self) -> Iterator[Finding]:
-        until = self.options.until
-        yield from shared.check_until(until, [node.name for node in self.nodes], [until])
-        if until in self.order.later:
-            found = f"roll_until is {until}, which roll_only leaves out"
-            yield fatal(
-                "",
-                "pools",
-                found,
-                NextStep(
-                    Rerun(roll_until="NODE").saying("Name a node in one of the selected pools"),
-                    OR,
-                    ", or ",
-                    UnsetVariable("roll_until").saying("remove roll_until"),
-                ),
-            )
-
     def lines(self) -> list[str | PlanTable]:
-        order, operation, pools = self.order, self.operation, self.options.pools
+        order, operation = self.order, self.operation
         title = operation.title(", ".join(self.running) or "unknown", self.target)
         nodes = f"{counted(len(order.control_planes), 'control plane')} and {counted(len(order.workers), 'worker')}"
         rows = [[step.node, step.before or "-", step.after or "-", step.does, step.left or "-"] for step in order.steps]
@@ -135,14 +150,10 @@ class _UpgradePlanner:
             f"{title}: {nodes} to {operation.NOUN}, {len(order.done)} {operation.UNTOUCHED}, "
             f"{len(order.finishing)} to return to service, {len(order.later)} later.",
             PlanTable(["NODE", "FROM", "TO", "STEP", "STILL AVAILABLE"], rows),
-            *pools.describe(order.workers, self.drained),
         ]
         if self.coredns_patch:
             kept = ", ".join(str(change["path"]).rpartition("/")[2] for change in self.coredns_patch)
             lines.append(f"CoreDNS keeps its {kept}.")
-        if order.later:
-            cause = "roll_until" if pools.only is None else "roll_only, roll_until"
-            lines.append(f"Not in this run ({cause}): {host_list(order.later)}")
         return lines
 
     def groups(self) -> dict[str, Sequence[str]]:
@@ -151,20 +162,19 @@ class _UpgradePlanner:
         order = self.order
         snapshot_host = self.snapshot.healthy_etcd_host() if order.control_planes else ""
         addons_host = self.snapshot.healthy_control_plane() if self.addons else ""
-        others = [machine.name for machine in self.snapshot.nodes if machine.name not in order.todo]
         return {
-            ROLL_GROUP: order.todo,
             "kube_upgrade_stage": self.drained,
             "kube_upgrade_control_plane": order.control_planes,
             "kube_upgrade_worker": order.workers,
-            "kube_upgrade_nodes": [*order.todo, *others],
+            "kube_upgrade_nodes": list(
+                dict.fromkeys([*order.todo, *(machine.name for machine in self.snapshot.nodes)])
+            ),
             "kube_upgrade_snapshot": [snapshot_host] if snapshot_host else [],
             "kube_upgrade_addons": [addons_host] if addons_host else [],
         }
 
     def inputs(self) -> dict[str, dict[str, Any]]:
-        changing = set(self.drained)
-        return {node.name: {"role": node.role, "changes": node.name in changing} for node in self.nodes}
+        return {node.name: {"role": node.role} for node in self.nodes}
 
     def values(self) -> dict[str, Any]:
         order, repository = self.order, self.request.image_repository
@@ -172,7 +182,6 @@ class _UpgradePlanner:
             **{name: list(value) for name, value in asdict(order).items()},
             "operation": self.operation.NAME,
             "runs_kubeadm": self.operation.RUNS_KUBEADM,
-            "serial": RollOrder((*order.finishing, *order.control_planes), order.workers, self.options.pools).serial,
             "first": order.first,
             "todo": list(order.todo),
             "has_work": self.has_work,

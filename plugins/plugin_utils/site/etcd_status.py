@@ -9,10 +9,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import version_skew as skew
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import scope
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.external_etcd import version_refusal
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS, VERIFY_FACTS
 
 
@@ -36,12 +35,10 @@ def etcd_from_plan(
 
 def etcd_upgrade_refusal(etcd: Mapping[str, Any], kube_version: str) -> str:
     """Why etcd cannot be upgraded to the version for this Kubernetes. Empty if it can. etcd: as in etcd_info."""
-    target = parse_version(component(kube_version, "etcd"))
+    target = component(kube_version, "etcd")
     for member in etcd["members"]:
         if not member["healthy"]:
             return NextStep(f"{member['name'] or member['id']} is not healthy: repair it, ", THEN_RERUN)
-        verdict = skew.etcd_upgrade(parse_version(str(member["version"])), target)
-        if not verdict.allowed:
-            path = f"upgrade step by step: {' -> '.join(verdict.path)}" if verdict.path else "keep the current version"
-            return f"{member['name']}: {verdict.reason}; {path}"
+        if refusal := version_refusal(str(member["version"]), target):
+            return f"{member['name']}: {refusal[0]}; {refusal[1].lower()}"
     return ""

@@ -14,11 +14,14 @@ Options:
     ignored_checks: The kubeadm preflight checks to ignore.
     allow_deprecated: Continue even if clients still use APIs that `version` has removed.
     allow_unsupported_addons: For `upgrade`, continue even if an installed add-on does not support `version`.
+    stable_seconds: How long a control plane must stay healthy, for the estimated duration.
+    worker_stable_seconds: The same for a worker.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
@@ -48,6 +51,8 @@ SPEC: dict[str, Any] = {
     "ignored_checks": {"type": "list", "elements": "str", "default": []},
     "allow_deprecated": {"type": "bool", "default": False},
     "allow_unsupported_addons": {"type": "bool", "default": False},
+    "stable_seconds": {"type": "float", "default": UpgradeRequest.stable_seconds},
+    "worker_stable_seconds": {"type": "float", "default": UpgradeRequest.worker_stable_seconds},
 }
 
 
@@ -68,15 +73,19 @@ class Step(OperationStep):
             image_repository=options["image_repository"],
             allow_deprecated=options["allow_deprecated"],
             ignored_checks=options["ignored_checks"],
+            stable_seconds=options["stable_seconds"],
+            worker_stable_seconds=options["worker_stable_seconds"],
         )
-        return plan_upgrade(snapshot, request)
+        plan = plan_upgrade(snapshot, request)
+        # The steps are only printed. Ansible would copy them into every task of every host.
+        return replace(plan, values={key: value for key, value in plan.values.items() if key != "steps"})
 
     def _operation(
         self, options: Mapping[str, Any], hosts: Iterable[str], task_vars: Mapping[str, Any]
     ) -> NodeOperation:
         version = str(parse_kube_version(options["version"]))
         if options["operation"] == RollingRestart.NAME:
-            return RollingRestart(version, self.selection(task_vars))
+            return RollingRestart(version)
         if options["operation"] == ContainerdUpgrade.NAME:
             restricted = restricting_oom_score(hosts, task_vars["hostvars"])
             return ContainerdUpgrade(version, options["containerd"], restricts_oom_score=restricted)

@@ -3,6 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plan the upgrade of an external etcd.
 
+Kept for callers of the released name. The playbook uses `external_etcd_plan`.
+
 Orders the outdated members, with the leader last. Fails if a member is unhealthy or cannot be upgraded directly.
 
 Options:
@@ -16,17 +18,18 @@ Results:
 from __future__ import annotations
 
 from collections.abc import Mapping
+from datetime import datetime, timezone
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import fatal
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pools import Pools
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.checks import AGAIN
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import RollOptions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import ETCD, ClusterSnapshot, Machine
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import external_etcd
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.etcd_status import etcd_upgrade_refusal
 
 SPEC: dict[str, Any] = {
     "etcd": {"type": "dict", "required": True},
@@ -35,23 +38,16 @@ SPEC: dict[str, Any] = {
 
 
 def plan_etcd_upgrade(etcd: Mapping[str, Any], version: str, pools: Pools | None = None) -> OperationPlan:
-    """The leader goes last, so that the upgrade causes only one election."""
-    if refusal := etcd_upgrade_refusal(etcd, version):
-        return OperationPlan(
-            [fatal("", "etcd", refusal.removesuffix(f", {AGAIN}"), NextStep("Fix this problem, ", AGAIN))]
-        )
-    outdated = [member for member in etcd["members"] if member["version"] != component(version, "etcd")]
-    names = [member["name"] for member in sorted(outdated, key=lambda member: bool(member["leader"]))]
+    """The caller has read only etcd, and leaves the decision about downtime to the etcd role."""
+    members = tuple(Member.from_dict(member) for member in etcd["members"])
+    machines = tuple(Machine(member.name, (ETCD,)) for member in members)
+    snapshot = ClusterSnapshot(machines, datetime.now(timezone.utc), etcd=Cluster(members))
     pools = pools or Pools()
-    names = pools.select(names)[0]
-    groups = {
-        "kube_upgrade_etcd": names,
-        "kube_upgrade_etcd_snapshot": names[:1],
-        "kube_roll_resume": sorted(pools.pending - set(names)),
-    }
-    title = f"Upgrade etcd to {component(version, 'etcd')}, one member at a time"
-    lines = [f"{title}: {', '.join(names) or 'nothing to do'}.", *pools.describe((), names)]
-    return OperationPlan(lines=lines, groups=groups, check_mode_groups=list(groups))
+    plan = external_etcd.plan_etcd_upgrade(snapshot, RollOptions(allow_downtime=True, pools=pools), version)
+    groups = {name: list(plan.groups[name]) for name in ("kube_upgrade_etcd", "kube_upgrade_etcd_snapshot")}
+    groups["kube_roll_resume"] = sorted(pools.pending.difference(groups["kube_upgrade_etcd"]))
+    refusals = [finding for finding in plan.findings if finding.level == FATAL]
+    return OperationPlan(refusals, plan.lines, groups, check_mode_groups=list(groups))
 
 
 class Step(OperationStep):

@@ -144,15 +144,38 @@ def test_a_whole_upgrade_ends_with_the_addons_and_the_record(plays: Rehearsal) -
     assert plays.of("upgrade_record")[-1].arguments["event"] == "done"
 
 
-def test_an_external_etcd_is_upgraded_with_the_leader_last(tmp_path: Path) -> None:
+def external_etcd(tmp_path: Path, versions: dict[str, str]) -> Rehearsal:
+    """etcd1 leads, and a member restarts once it has new binaries."""
     plays = running(tmp_path, OLD)
     world = plays.world.with_etcd().external(*MACHINES).etcd_runs(*MACHINES)
     plays.answers["node_info"] |= {name: {"node": {"receipts": {}, **world.nodes[name]}} for name in MACHINES}
-    members = [world.member(name, version="3.6.0", leader=name == "etcd1") for name in MACHINES]
+    members = [world.member(name, version=versions[name], leader=name == "etcd1") for name in MACHINES]
     plays.answers["etcd_info"]["*"]["etcd"]["members"] = members
-    plays.play("upgrade_etcd", "-e", "kube_version=1.36.3")
-    assert [call.host for call in plays.of("etcd_snapshot")] == ["etcd2"], plays.output
-    assert [call.host for call in plays.of("bundle_files")] == ["etcd2", "etcd3", "etcd1"], plays.output
+    for name in MACHINES:
+        plays.answers["node_info"][name]["node"]["etcd"] = {"etcd": {"members": members}}
+    plays.answers["host_config"] |= {name: {"stale_units": ["etcd.service"], "steps": []} for name in MACHINES}
+    return plays
+
+
+def test_an_external_etcd_is_upgraded_with_the_leader_last(tmp_path: Path) -> None:
+    plays = external_etcd(tmp_path, {"etcd1": "3.6.0", "etcd2": component(NEW, "etcd"), "etcd3": "3.6.0"})
+    plays.play("upgrade_etcd", "-e", f"kube_version={NEW}")
+    assert [call.host for call in plays.of("etcd_snapshot")] == ["etcd3"], plays.output
+    steps = [(call.host, call.module) for call in plays.calls if call.module in ("etcd_gate", "bundle_files")]
+    assert list(dict.fromkeys(steps)) == [
+        *(("etcd3", "etcd_gate"), ("etcd3", "bundle_files")),
+        *(("etcd1", "etcd_gate"), ("etcd1", "bundle_files")),
+    ], plays.output
+    assert {call.host for call in plays.of("etcd_maintenance")} == {"etcd1", "etcd3"}, "etcd2 is up to date"
+    assert [call.host for call in plays.of("stale_units")] == ["etcd3", "etcd1"]
+    assert not plays.of("kube_drain")
+
+
+def test_an_etcd_canary_needs_only_the_etcd_machines(tmp_path: Path) -> None:
+    plays = external_etcd(tmp_path, dict.fromkeys(MACHINES, "3.6.0"))
+    plays.play("upgrade_etcd", "--limit", "etcd", "-e", f"kube_version={NEW} nodes=!etcd2 roll_until=etcd3")
+    assert [call.host for call in plays.of("stale_units")] == ["etcd3"], plays.output
+    assert "Not in this run (roll_until): etcd1" in plays.output
 
 
 def test_containerd_is_upgraded_only_on_outdated_nodes(plays: Rehearsal) -> None:

@@ -15,7 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations 
     RollingRestart,
 )
 from tests.unit.running_cluster import desired, running
-from tests.unit.upgrade_world import OLD, PLANES, inspection
+from tests.unit.upgrade_world import OLD, PLANES, inspection, planned
 
 
 @pytest.mark.parametrize("operation", [KubernetesUpgrade(OLD), RollingRestart(OLD)], ids=["upgrade", "rolling_restart"])
@@ -36,5 +36,5 @@ def test_a_renamed_node_is_named() -> None:
     given = inspection()
     hosts = {name: result["node"] for name, result in given.hosts.items()}
     hosts["w1"]["kubernetes"] = {**hosts["w1"]["kubernetes"], "node_name": "w7"}
-    (finding,) = check_inventory(given.snapshot(), KubernetesUpgrade(OLD))
+    (finding,) = planned(given).findings
     assert (finding.host, finding.check, finding.level) == ("w1", "identity", "fatal")

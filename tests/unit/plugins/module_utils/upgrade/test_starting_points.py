@@ -25,6 +25,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations 
     RollingRestart,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.order import UpgradeTarget
+from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import UpgradeRequest, plan_upgrade
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import Inspection
 from tests.unit.upgrade_world import PLANES, UpgradeCase, etcd, findings_of, plane, planned
 
@@ -150,10 +151,14 @@ def test_upgrade_containerd_ignores_an_outdated_etcd(outdated: bool) -> None:
         "etcd": "registry.k8s.io/etcd:3.5.16-0"
     }
     node = order.NodeToUpgrade("cp1", order.CONTROL_PLANE, "1.32.3", images, "1.32.3", ready=True, restart=outdated)
-    steps = order.make_order([node], order.UpgradeTarget("1.32.3", "3.5.32", order.RUNTIME), Cluster(())).steps
-    assert [step.does for step in steps][1:-1] == [order.RUNTIME] * outdated
+    state = order.state_of(node, order.UpgradeTarget("1.32.3", "3.5.32", order.RUNTIME))
+    assert state == (order.TODO if outdated else order.DONE)
+    assert order.state_of(node, order.UpgradeTarget("1.32.3", "3.5.32")) == order.TODO
+    operation = ContainerdUpgrade("1.32.3", nodes=["cp1"] * outdated)
+    snapshot = UpgradeCase([node], order.UpgradeTarget("1.32.3", "3.5.32"), Cluster(())).snapshot()
+    steps = plan_upgrade(snapshot, UpgradeRequest(operation, etcd_tag="3.5.32")).values["steps"]
+    assert [step["does"] for step in steps][1:-1] == [order.RUNTIME] * outdated
     assert bool(steps) is outdated
-    assert order.make_order([node], order.UpgradeTarget("1.32.3", "3.5.32"), Cluster(())).control_planes == ("cp1",)
 
 
 def test_upgrade_containerd_skips_no_step() -> None:

@@ -20,7 +20,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.order import (
     NodeToUpgrade,
     UpgradeTarget,
-    make_order,
 )
 from tests.unit.upgrade_world import (
     NEW,
@@ -34,6 +33,7 @@ from tests.unit.upgrade_world import (
     etcd,
     findings_of,
     images,
+    make_order,
     member,
     plane,
     worker,
@@ -244,7 +244,7 @@ def test_one_control_plane_down_is_refused_with_the_arithmetic() -> None:
     )
     assert all(item.level == FATAL for item in found)
     by_check = {item.check: item for item in found}
-    assert set(by_check) == {"unreachable", "ready", "etcd", "haproxy"}
+    assert set(by_check) == {"unreachable", "etcd", "haproxy"}
     assert by_check["etcd"].host == "cp1, cp2"
     assert by_check["etcd"].found == (
         "without the member that restarts 1 of 3 voters is healthy, 2 are needed "
@@ -345,9 +345,9 @@ def test_without_load_balancers_none_is_asked() -> None:
 @pytest.mark.parametrize(("count", "lacking"), [(1, "one control plane"), (2, "2 etcd members")])
 def test_fewer_than_three_control_planes_have_a_gap(count: int, lacking: str) -> None:
     names = PLANES[:count]
-    alone = UpgradeCase(nodes=tuple(plane(name) for name in names), target=TARGET, etcd=etcd(names))
+    alone = UpgradeCase(nodes=(*map(plane, names), worker("w1")), target=TARGET, etcd=etcd(names))
     found = fatals(findings_of(alone))
-    assert {item.check for item in found} == {"gap", "etcd"}
+    assert {item.check for item in found} == {"gap"}
     gap = only([item for item in found if item.check == "gap"])
     assert gap.found == f"with only {lacking}, the API is unavailable during the upgrade"
     assert "-e allow_downtime=true" in gap.next_step
@@ -358,7 +358,7 @@ def test_fewer_than_three_control_planes_have_a_gap(count: int, lacking: str) ->
 @pytest.mark.parametrize(("count", "refused"), [(1, ["gap"]), (2, [])])
 def test_two_control_planes_are_enough_with_an_external_etcd(count: int, refused: list[str]) -> None:
     cluster = UpgradeCase(
-        nodes=tuple(plane(name) for name in PLANES[:count]),
+        nodes=(*map(plane, PLANES[:count]), worker("w1")),
         target=replace(TARGET, etcd=""),
         etcd=etcd(["etcd1", "etcd2", "etcd3"], version=NEW_ETCD),
     )

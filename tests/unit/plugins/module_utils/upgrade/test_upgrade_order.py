@@ -21,10 +21,22 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.order impor
     UpgradeOrder,
     UpgradeTarget,
     is_at,
-    make_order,
     state_of,
 )
-from tests.unit.upgrade_world import NEW, NEW_ETCD, OLD, OLD_ETCD, PLANES, TARGET, Run, etcd, images, plane, worker
+from tests.unit.upgrade_world import (
+    NEW,
+    NEW_ETCD,
+    OLD,
+    OLD_ETCD,
+    PLANES,
+    TARGET,
+    Run,
+    etcd,
+    images,
+    make_order,
+    plane,
+    worker,
+)
 
 THREE = etcd(PLANES)
 

@@ -99,6 +99,37 @@ def test_a_canary_leaves_the_addons() -> None:
     assert "Not in this run (roll_until): cp1, cp3, w1" in outcome.text()
 
 
+def test_nodes_never_lets_a_worker_overtake_a_control_plane() -> None:
+    canary = planned(inspection(), nodes=("cp3",))
+    assert (canary.findings, canary.values["todo"], canary.values["addons"]) == ([], ["cp3"], [])
+    assert canary.values["later"] == ["cp2", "cp1", "w1"]
+    (finding,) = planned(inspection(), nodes=("cp3", "w1")).findings
+    assert (finding.level, finding.host, finding.check) == (FATAL, "cp1, cp2", "skew")
+    assert finding.next_step == "Upgrade the control planes first: -e nodes=cp1,cp2"
+    given = inspection(NEW)
+    given.api["cluster"]["nodes"][-1]["kubelet_version"] = OLD
+    last = planned(given, nodes=("w1",))
+    assert (last.findings, last.values["todo"], last.values["later"]) == ([], ["w1"], [])
+
+
+def test_a_half_upgraded_node_is_finished_even_if_it_is_not_selected() -> None:
+    given = inspection()
+    given.api["cluster"]["nodes"][0]["cordoned"] = True
+    assert planned(given, nodes=("cp3",)).values["control_planes"] == ["cp1", "cp3"]
+
+
+def test_a_restart_returns_a_node_that_is_not_selected_without_changing_it() -> None:
+    given = inspection(NEW)
+    given.api["cluster"]["nodes"][-1]["cordoned"] = True
+    plan = planned(given, RollingRestart(NEW), nodes=("!w1", "!cp1")).values
+    assert [plan[key] for key in ("finishing", "control_planes", "done", "later")] == [
+        ["w1"],
+        ["cp2", "cp3"],
+        ["cp1"],
+        [],
+    ]
+
+
 def test_until_somebody_unknown_is_refused() -> None:
     outcome = planned(inspection(), until="cp9")
     assert checks(outcome) == {"until"}

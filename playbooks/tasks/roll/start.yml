@@ -1,0 +1,19 @@
+---
+# Starts the record of the run that plan.yml has planned, and groups its hosts. Changes no host.
+- name: roll | start | Start the record
+  quorum.kubeadm.step:
+    name: upgrade_record
+    args:
+      event: started
+      path: >-
+        {{ lookup('quorum.kubeadm.option', 'upgrade_record_directory', default=lookup('quorum.kubeadm.record_directory', '.upgrades', kube_cluster_name)) }}/{{
+           now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{ kube_version | quorum.kubeadm.as_version }}
+      cluster: "{{ kube_cluster_name }}"
+      plan: "{{ __plan.plan }}"
+      findings: "{{ __plan.findings }}"
+  register: __upgrade_record
+  when: __plan.members is truthy
+  run_once: true
+
+- name: roll | start | Group the hosts
+  ansible.builtin.import_tasks: ../schedule.yml

@@ -1,0 +1,17 @@
+---
+# Upgrades one external etcd member that is out of service.
+- name: upgrade_etcd | member | Install the new binaries
+  quorum.kubeadm.bundle_files:
+    source: "{{ kube_bundle_dir }}"
+    kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
+    roles: [etcd]
+
+- name: upgrade_etcd | member | Restart the member
+  ansible.builtin.import_role:
+    name: quorum.kubeadm.etcd
+    tasks_from: restart
+    rolespec_validate: false
+  vars:
+    etcd_member_urls: "{{ __cluster.etcd_urls }}"
+    # The lookup of allow_downtime would read this variable, which is its alias.
+    etcd_allow_downtime: "{{ __plan.plan.allow_downtime }}"
