@@ -47,22 +47,17 @@
     power_reboot_reasons: true
     power_updates: "{{ lookup('quorum.kubeadm.option', 'reboot_upgrade_packages') }}"
 
-- name: Queue | Record the run on its machines
-  hosts: "{{ groups['kube_reboot_queued'] | default([]) }}"
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Queue | Record that a reboot is due
-      quorum.kubeadm.machine_step:
-        step: record
-        stage: queued
-        selection: "{{ __plan.plan.selection }}"
+- name: Queue
+  ansible.builtin.import_playbook: phases/record_queue.yml
 
 - name: Reboot
   ansible.builtin.import_playbook: phases/roll.yml
   vars:
     roll_phase: Reboot
     roll_wrapper: reboot/machine
+    service_after_drain: "{{ 'reboot/upgrade_packages' if lookup('quorum.kubeadm.option', 'reboot_upgrade_packages') else '' }}"
+    service_stable_seconds: "{{ lookup('quorum.kubeadm.option', 'reboot_stable_seconds') }}"
+    service_timeout: "{{ lookup('quorum.kubeadm.option', 'reboot_timeout') }}"
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
@@ -71,11 +66,5 @@
     verify_skipped: "{{ groups['kube_reboot_recorded'] is undefined and groups['kube_roll'] is undefined }}"
     verify_running_version: true
 
-# Until now, a second run has to know that these machines were rebooted.
-- name: End | Delete the records of the run
-  hosts: "{{ groups['kube_reboot_recorded'] | default([]) }}"
-  gather_facts: false
-  tasks:
-    - name: End | Delete the record
-      quorum.kubeadm.machine_step:
-        step: forget
+- name: End
+  ansible.builtin.import_playbook: phases/record_end.yml

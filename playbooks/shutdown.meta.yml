@@ -7,7 +7,7 @@ argument_specs:
   shutdown:
     short_description: Options of the shutdown playbook
     topic: Reboot and power off
-    position: 2
+    position: 3
     changes: Every machine is powered off.
     check_mode: Print all findings and the plan.
     imports: [backup_etcd]

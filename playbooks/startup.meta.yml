@@ -7,7 +7,7 @@ argument_specs:
   startup:
     short_description: Options of the startup playbook
     topic: Reboot and power off
-    position: 3
+    position: 4
     changes: The cordons and records that C(shutdown) has left.
     check_mode: Print all findings and the plan, without waiting.
     imports: [verify]

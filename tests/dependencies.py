@@ -24,7 +24,10 @@ STEP = re.compile(r"(?m)(?:quorum\.kubeadm\.step:\s+name|plan_step): (\w+)")
 ROLE = re.compile(r"name: quorum\.kubeadm\.(\w+)(?:\s+tasks_from: \"?([^\"\n]+))?")
 HOST_PROGRAM = re.compile(r"host_program', '([\w.]+)'")
 # Data files that the code finds by listing a directory.
-LISTED = {PLUGINS / "plugin_utils" / "addons" / "catalog.py": "playbooks/addons/*.yml"}
+LISTED = {
+    PLUGINS / "plugin_utils" / "addons" / "catalog.py": "playbooks/addons/*.yml",
+    PLUGINS / "plugin_utils" / "playbooks" / "roll_options.py": "playbooks/task_files/*.yml",
+}
 
 
 def wildcards(name: str) -> str:

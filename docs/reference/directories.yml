@@ -4,6 +4,7 @@ playbooks:
   addons: The add-on catalog, with one data file for each add-on
   options: Sets of options that several playbooks share
   phases: Internal playbooks that the public ones import
+  task_files: Task files that users can name in `roll_drained_tasks`, as `quorum.kubeadm.NAME`
   tasks: Task files by topic. `service/` takes a machine out of service and returns it
 plugins:
   action: Controller-side wrappers. `step.py` runs the steps, and `run_module.py` checks the run lock before a module
@@ -55,6 +56,7 @@ module_utils:
   - adoption: Taking over a cluster that another tool built
     compare: Finding unknown faults by comparing hosts and objects
     interrupted: Finishing an interrupted restart of static pods
+    os_release: The upgrade from Debian 12 to 13
     reconcile: Bringing a restored cluster's objects in line with its hosts
 plugin_utils:
   access: Kubeconfigs for users

@@ -54,6 +54,7 @@ GUIDES = {
     "migrate_cni": "pod-network.md#migrate-from-flannel-to-cilium",
     "change_endpoint": "endpoint.md#change-the-api-endpoint",
     "reboot": "maintenance.md#reboot-a-machine",
+    "maintain": "maintenance.md#run-your-own-maintenance",
     "shutdown": "maintenance.md#shut-down-a-cluster",
     "startup": "maintenance.md#start-after-a-power-outage",
     "renew_certificates": "certificates.md#renew-certificates",

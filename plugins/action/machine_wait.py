@@ -8,17 +8,14 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Callable
-from contextlib import suppress
 from typing import Any
-
-from ansible.errors import AnsibleConnectionFailure, AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep, Shell
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.modules.machine_wait import SPEC
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import CollectionAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.reconnecting import ReconnectingAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_hosts import problem_of
 
 PAUSE_SECONDS = 2.0
@@ -55,7 +52,7 @@ def wait(
     )
 
 
-class ActionModule(CollectionAction):
+class ActionModule(ReconnectingAction):
     def run(self, tmp: Any = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result: dict[str, Any] = super().run(tmp, task_vars)
         options = plain(self.validate_argument_spec(SPEC)[1])
@@ -63,21 +60,9 @@ class ActionModule(CollectionAction):
             return result | {"changed": False, "seconds": 0.0}
 
         def attempt(seconds: int) -> dict[str, Any]:
-            return self.try_once(options | {"timeout": seconds}, task_vars)
+            return self.try_module("machine_wait", options | {"timeout": seconds}, task_vars)
 
         try:
             return result | wait(attempt, options["state"], options["timeout"] * self.timeout_factor)
         except UnreachableError as exc:
             return result | {"failed": True, **exc.result()}
-
-    def try_once(self, arguments: dict[str, Any], task_vars: dict[str, Any] | None) -> dict[str, Any]:
-        try:
-            return self._execute_module(
-                module_name="quorum.kubeadm.machine_wait", module_args=arguments, task_vars=task_vars
-            )
-        except AnsibleError as exc:
-            # Neither the persistent connection nor the temporary directory survives a reboot.
-            self._connection._shell.tmpdir = None
-            with suppress(AnsibleError):
-                self._connection.reset()
-            return {"failed": True, "unreachable": isinstance(exc, AnsibleConnectionFailure), "msg": str(exc)}

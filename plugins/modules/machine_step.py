@@ -41,6 +41,14 @@ options:
     description: Identifies the machines that the run has selected.
     type: str
     default: ""
+  tasks:
+    description: Identifies the task files that the run includes while the machine is out of service.
+    type: str
+    default: ""
+  kind:
+    description: V(maintain) for a run that does not reboot.
+    type: str
+    default: ""
   peers:
     description: RV(quorum.kubeadm.machine_info#module:machine) of the other load balancers.
     type: list
@@ -136,10 +144,11 @@ def accepts_connections(url: str) -> bool:
 def store(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
     current, boot = record.read_record(host), record.read_boot(host)
     # The reboot of an interrupted run may have happened since the plan was made, and must not be repeated.
-    if params["stage"] == record.STARTED and current.stage == record.REQUESTED:
+    if params["stage"] == record.STARTED and current.stage == record.REQUESTED and current.covers(params["tasks"]):
         return {"changed": False}
     if effects:
-        record.write_record(host, record.PowerRecord(params["stage"], boot, time.time(), params["selection"]))
+        run = params["selection"], params["tasks"], params["kind"]
+        record.write_record(host, record.PowerRecord(params["stage"], boot, time.time(), *run))
     return {"changed": True}
 
 
@@ -231,6 +240,8 @@ SPEC: dict[str, Any] = {
     "step": {"type": "str", "required": True, "choices": list(STEPS)},
     "stage": {"type": "str", "choices": [record.QUEUED, record.STARTED, record.DONE, record.SHUTDOWN]},
     "selection": {"type": "str", "default": ""},
+    "tasks": {"type": "str", "default": ""},
+    "kind": {"type": "str", "default": ""},
     "peers": {"type": "list", "elements": "dict", "default": []},
     "vip_url": {"type": "str"},
     "only_if_needed": {"type": "bool", "default": False},

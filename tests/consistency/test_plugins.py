@@ -58,6 +58,8 @@ EDGE = {
     "kubeadm/host",
     "kubeadm/kubelet",
     "kubeadm/staging",
+    "os_release/debian_trial",
+    "os_release/debian_upgrade",
     "kubeadm/static_pod_host",
     "load_balancer/haproxy_socket",
     "load_balancer/reachability",

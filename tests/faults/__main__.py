@@ -57,7 +57,7 @@ from tests.faults.security import own_ca, renewal, reset_keys, rotate_ca, rotate
 from tests.faults.simulation import model, soak
 from tests.faults.supplied import supplied, supplied_cluster
 from tests.faults.support.cases import FaultCase
-from tests.faults.upgrade import lifecycle, previews, released, upgrades
+from tests.faults.upgrade import debian_13, lifecycle, previews, released, upgrades
 from tests.faults.vms import own_kernel, power_cuts, vm
 from tests.faults.vms.vm_cluster import VmCluster
 
@@ -338,6 +338,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "upgrades-stopped": upgraded(upgrades.UpgradeCampaign.stopped),
     "lifecycle": on_lab(lifecycle.MACHINES, lifecycle.CPUS, lambda site: lifecycle.LifecycleCampaign(site).steps()),
     "released": on_lab(released.MACHINES, released.CPUS, lambda site: released.ReleasedCampaign(site).steps()),
+    "debian-13": in_parts(debian_13.MACHINES, 0.0, debian_13.rows),
     "previews": on_lab(previews.MACHINES, previews.CPUS, lambda site: previews.PreviewCampaign(site).steps()),
     "losses": lost(losses.LossCampaign.stacked),
     "losses-external": lost(losses.LossCampaign.external),

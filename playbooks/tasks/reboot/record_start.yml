@@ -4,4 +4,6 @@
     step: record
     stage: started
     selection: "{{ __plan.plan.selection }}"
+    tasks: "{{ __inputs.tasks }}"
+    kind: "{{ __plan.plan.kind }}"
   register: __service_step

@@ -1,5 +1,6 @@
 ---
 - name: reboot | request | Reboot, or put the machine back
+  when: __plan.plan.kind != 'maintain'
   block:
     - name: reboot | request | Reboot
       quorum.kubeadm.machine_step:

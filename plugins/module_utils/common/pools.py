@@ -38,6 +38,8 @@ class HostRollOptions:
     before_tasks: tuple[str, ...] = ()
     after_tasks: tuple[str, ...] = ()
     drained_tasks: tuple[str, ...] = ()
+    # Identifies the content of drained_tasks.
+    drained_digest: str = ""
 
 
 @dataclass(frozen=True)
@@ -94,6 +96,9 @@ class Pools:
         if self.pending:
             lines.append(f"An earlier run did not complete roll_after_tasks on: {host_list(self.pending)}")
         return lines
+
+    def has_drained_tasks(self, host: str) -> bool:
+        return bool(self._options(host).drained_tasks)
 
     def _options(self, host: str) -> HostRollOptions:
         return self.options.get(host) or HostRollOptions()

@@ -73,6 +73,8 @@ class Operation:
     ends_itself: bool = False
     # The values of the record's `stage` or `action` that mean this operation. Empty if the file is enough.
     stages: tuple[str, ...] = ()
+    # The record's `kind`, if operations share their stages.
+    kind: str | None = None
     # With `permits`, every other playbook except REPAIRS is refused, including future ones. `refuses` takes precedence.
     permits: tuple[str, ...] | None = None
     refuses: tuple[str, ...] = ()
@@ -146,7 +148,7 @@ CA_ROTATION = Operation(
         Playbook("rotate_ca", rotate_rollback=True).saying("-e rotate_rollback=true"),
         " to roll it back",
     ),
-    permits=("reboot", "shutdown"),
+    permits=("maintain", "reboot", "shutdown"),
     permits_balancers=True,
     config_map="quorum-kubeadm-ca-rotation",
     stale_if=f"no control plane has {paths.CA_ROTATION}",
@@ -209,7 +211,7 @@ OPERATIONS = (
         ENDPOINT_RECORD,
         ("change_endpoint",),
         stages=(SWITCHING, UNKNOWN),
-        permits=("adopt", "reboot", "renew_certificates", "shutdown"),
+        permits=("adopt", "maintain", "reboot", "renew_certificates", "shutdown"),
         other_paths=(paths.ENDPOINT_RESTART_DUE,),
         stale_if="the other hosts have no such file",
     ),
@@ -267,13 +269,24 @@ OPERATIONS = (
         ("reboot",),
         advice="Use the options of the interrupted run",
         stages=("queued", "started", "requested"),
+        kind="",
+    ),
+    Operation(
+        "maintain",
+        "a run of roll_drained_tasks",
+        paths.POWER_RECORD,
+        ("maintain",),
+        options={"roll_drained_tasks": "FILE"},
+        advice="Use the options of the interrupted run",
+        stages=("queued", "started"),
+        kind="maintain",
     ),
     Operation("shutdown", "the start after a shutdown", paths.POWER_RECORD, ("startup",), stages=("shutdown",)),
     Operation(
         "after-tasks",
         "a run of roll_after_tasks",
         paths.AFTER_TASKS_DUE,
-        ("rolling_restart", "upgrade", "upgrade_containerd", "upgrade_etcd", "migrate_cni", "reboot"),
+        ("rolling_restart", "upgrade", "upgrade_containerd", "upgrade_etcd", "migrate_cni", "reboot", "maintain"),
         advice="Use the playbook and the options of the interrupted run",
     ),
     Operation(
@@ -310,7 +323,7 @@ def read_unfinished(host: Host) -> dict[str, str]:
     stages = {}
     for operation in OPERATIONS:
         text = host.read_text(operation.path)
-        if text is not None:
+        if text is not None and operation.kind in (None, json_object(text).get("kind", "")):
             stage = _stage(text, operation.path)
             if not operation.stages or stage in operation.stages:
                 stages[operation.name] = stage

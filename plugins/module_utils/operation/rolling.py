@@ -58,6 +58,9 @@ def plan_roll(
 
     The plan has what phases/roll.yml needs, as described at `ROLL_GROUP`.
     """
+    machines = list(machines)
+    if any(options.pools.has_drained_tasks(machine.name) for machine in machines):
+        work = replace(work, stops=(*work.stops, *parts.DRAINED_TASK_PARTS))
     roll = schedule(snapshot, options, machines, work)
     own = own_plan(roll) if own_plan else OwnPlan()
     common = [

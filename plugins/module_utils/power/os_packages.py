@@ -37,15 +37,19 @@ def package_manager(host: Host) -> str:
     return "apt" if host.exists("/var/lib/dpkg/status") else "dnf"
 
 
-@contextmanager
-def _pinning_apt(host: Host) -> Iterator[list[str]]:
-    """Yield an apt-get command that keeps PINNED. Unlike apt-mark hold, this leaves nothing behind after a kill."""
+def apt_pins(host: Host) -> str:
+    """A replacement for /etc/apt/preferences that keeps PINNED. The first pin of a package wins."""
     installed = {name: version for name, version in read_packages(host, list(PINNED)).items() if version}
     pins = [f"Package: {name}\nPin: version {version}\nPin-Priority: 1001\n" for name, version in installed.items()]
+    return "\n".join([*pins, host.read_text("/etc/apt/preferences") or ""])
+
+
+@contextmanager
+def pinning_apt(host: Host) -> Iterator[list[str]]:
+    """Yield an apt-get command that keeps PINNED. Unlike apt-mark hold, this leaves nothing behind after a kill."""
     path = f"{PREFERENCES}.{os.getpid()}"
     os.makedirs(os.path.dirname(host.real(path)), mode=0o700, exist_ok=True)
-    # The file replaces /etc/apt/preferences, and the first pin of a package wins.
-    write_file(host.real(path), "\n".join([*pins, host.read_text("/etc/apt/preferences") or ""]))
+    write_file(host.real(path), apt_pins(host))
     try:
         yield ["apt-get", "-o", f"Dir::Etc::Preferences={path}"]
     finally:
@@ -74,7 +78,7 @@ def _without_kubernetes_source(host: Host) -> Iterator[list[str]]:
         os.rmdir(host.real(folder))
 
 
-def _require(answer: Result, what: str, command: str, accepted: Sequence[int] = (0,)) -> str:
+def require(answer: Result, what: str, command: str, accepted: Sequence[int] = (0,)) -> str:
     if answer.code not in accepted:
         raise CommandError(
             what,
@@ -87,21 +91,25 @@ def _require(answer: Result, what: str, command: str, accepted: Sequence[int] = 
     return answer.out
 
 
+def refresh_apt(host: Host, sleep: Sleep = time.sleep) -> None:
+    with _without_kubernetes_source(host) as options:
+        answer = run_unlocked(host, [*APT_UPDATE, *options], REFRESH_SECONDS, sleep)
+    require(answer, "Cannot refresh the package index", "apt-get update")
+
+
 def _apt_updates(host: Host, sleep: Sleep, *, refresh: bool) -> list[str]:
     if refresh:
-        with _without_kubernetes_source(host) as options:
-            answer = run_unlocked(host, [*APT_UPDATE, *options], REFRESH_SECONDS, sleep)
-        _require(answer, "Cannot refresh the package index", "apt-get update")
-    with _pinning_apt(host) as apt:
+        refresh_apt(host, sleep)
+    with pinning_apt(host) as apt:
         answer = run_unlocked(host, [*apt, "--simulate", *APT_UPGRADE], REFRESH_SECONDS, sleep)
-    text = _require(answer, "Cannot list the package updates", "apt-get --simulate upgrade")
+    text = require(answer, "Cannot list the package updates", "apt-get --simulate upgrade")
     return re.findall(r"^Inst ([^\s:]+)", text, re.MULTILINE)
 
 
 def _dnf_updates(host: Host, sleep: Sleep, *, refresh: bool) -> list[str]:
     command = [*DNF, "--quiet", *(["--refresh"] if refresh else []), "check-update"]
     answer = run_unlocked(host, command, REFRESH_SECONDS, sleep)
-    text = _require(answer, "Cannot list the package updates", "dnf check-update", (0, HAS_UPDATES))
+    text = require(answer, "Cannot list the package updates", "dnf check-update", (0, HAS_UPDATES))
     # A long name is followed by a line break, and the packages that an update obsoletes are indented.
     return re.findall(r"^(\S+)\.\w+\s+\d\S*-\S+\s+\S+ *$", text, re.MULTILINE)
 
@@ -135,10 +143,10 @@ def upgrade_packages(host: Host, *, effects: bool, sleep: Sleep = time.sleep) ->
         return names
     if package_manager(host) == "apt":
         # This also runs without updates, because it fails if an interrupted upgrade left packages unconfigured.
-        with _pinning_apt(host) as apt:
+        with pinning_apt(host) as apt:
             answer = run_unlocked(host, [*apt, *APT_UPGRADE], UPGRADE_SECONDS, sleep)
-        _require(answer, "The package upgrade failed, so the machine was not rebooted", "apt-get upgrade")
+        require(answer, "The package upgrade failed, so the machine was not rebooted", "apt-get upgrade")
     elif names:
         answer = run_unlocked(host, [*DNF, "upgrade"], UPGRADE_SECONDS, sleep)
-        _require(answer, "The package upgrade failed, so the machine was not rebooted", "dnf upgrade")
+        require(answer, "The package upgrade failed, so the machine was not rebooted", "dnf upgrade")
     return names

@@ -15,7 +15,7 @@ from ..operation.snapshot import BALANCER, CONTROL_PLANE, MONITOR
 from ..site import foreign_vip
 from .machines import PoweredCluster, PoweredMachine, boot_problems, foreign_cordon, invalid_certificates
 from .reboot_needed import INSTALL_PLUGIN
-from .reboot_order import RebootRequest, has_updates, is_out_of_service
+from .reboot_order import RebootRequest, has_updates, is_half_changed, is_out_of_service
 from .record import SHUTDOWN
 from .vip_handover import KEEPALIVED
 
@@ -73,7 +73,7 @@ def interruptions(cluster: PoweredCluster) -> dict[str, str]:
 
 
 def _repair_or_reboot(name: str) -> NextStep:
-    return NextStep("Repair it first", OR, ". To reboot it as it is, add ", Rerun(nodes=name))
+    return NextStep("Repair it first", OR, ". To process it as it is, add ", Rerun(nodes=name))
 
 
 def advice(cluster: PoweredCluster, roll: Roll) -> dict[tuple[str, str], str]:
@@ -103,22 +103,38 @@ def _condition(
     elif is_out_of_service(machine) or not rebooting:
         return
     elif name in repairs:
-        yield warning(name, "health", ailment(machine, cluster), "Nothing: you named it, so it is rebooted first")
+        yield warning(name, "health", ailment(machine, cluster), "Nothing: you named it, so it goes first")
     elif problems := _host_problems(machine, cluster):
         level = fatal if name in rebooting or is_essential(cluster, machine) else warning
         yield level(name, "health", ", ".join(problems), _repair_or_reboot(name))
 
 
-def _rebootable(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Finding]:
+def _other_run(machine: PoweredMachine, request: RebootRequest) -> Iterator[Finding]:
+    """A run must not return a machine to service without the part that an interrupted one still owes it."""
     name = machine.name
-    if machine.is_controller:
+    if is_out_of_service(machine) and not request.reboots and not machine.record.kind:
+        step = NextStep(Playbook("reboot"), ", with the options of that run")
+        yield fatal(name, "interrupted", "an interrupted reboot left it out of service", step)
+    elif is_half_changed(machine) and not request.tasks(machine) and name not in (request.nodes or ()):
+        step = NextStep(
+            NextStep("Repeat them: ", Rerun(roll_drained_tasks="FILE")),
+            OR,
+            ". To return it to service as it is: ",
+            Playbook("reboot", nodes=name),
+        )
+        yield fatal(name, "interrupted", "roll_drained_tasks did not finish on it", step)
+
+
+def _rebootable(machine: PoweredMachine, cluster: PoweredCluster, request: RebootRequest) -> Iterator[Finding]:
+    name = machine.name
+    if machine.is_controller and request.reboots:
         step = NextStep(
             "Run the playbook from another machine", OR, ", or leave this one out: ", Rerun(nodes=f"!{name}")
         )
         yield fatal(name, "controller", "Ansible runs on this machine, so its reboot would kill the run", step)
     if machine.is_cordoned_by_a_playbook and not is_out_of_service(machine) and machine.record.stage != SHUTDOWN:
         yield foreign_cordon(machine)
-    yield from boot_problems(machine)
+    yield from boot_problems(machine) if request.reboots else ()
     yield from invalid_certificates(machine, cluster.now)
 
 
@@ -147,11 +163,12 @@ def check_reboot(
     rebooting = set(roll.changing)
     for machine in cluster.responding:
         yield from _condition(machine, cluster, rebooting, repairs)
+        yield from _other_run(machine, request)
         if machine.name in roll.selected:
             yield from _updates(machine, request, roll)
         if machine.name in rebooting:
-            yield from _rebootable(machine, cluster)
-    yield from _only_monitor(cluster, rebooting)
+            yield from _rebootable(machine, cluster, request)
+    yield from _only_monitor(cluster, rebooting) if request.reboots else ()
     serving = foreign_vip.foreign_balancers(
         {machine.name: machine.facts for machine in cluster.responding}, cluster.vip
     )

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The file in which a machine keeps its progress through a reboot or a shutdown, so that any controller can resume."""
+"""The file in which a machine keeps its progress through reboot, maintain or shutdown, for any controller to resume."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ PATH = paths.POWER_RECORD
 # A reboot passes through these stages. REQUESTED is skipped if the machine turns out not to need one.
 QUEUED, STARTED, REQUESTED, DONE = "queued", "started", "requested", "done"
 SHUTDOWN = "shutdown"
+MAINTAIN = "maintain"
 STAGES = (QUEUED, STARTED, REQUESTED, DONE, SHUTDOWN)
 
 
@@ -31,6 +32,10 @@ class PowerRecord:
     time: float = 0.0
     # Identifies the selection of machines that the run was given.
     selection: str = ""
+    # Identifies the machine's roll_drained_tasks, if it has any.
+    tasks: str = ""
+    # MAINTAIN if the run only runs those tasks.
+    kind: str = ""
 
     @classmethod
     def parse(cls, raw: Any) -> PowerRecord:
@@ -41,12 +46,16 @@ class PowerRecord:
             str(raw["stage"]),
             str(raw.get("boot") or ""),
             float(moment) if isinstance(moment, (int, float)) else 0.0,
-            str(raw.get("selection") or ""),
+            *(str(raw.get(key) or "") for key in ("selection", "tasks", "kind")),
         )
 
     def has_rebooted(self, boot: str) -> bool:
         """Whether the requested reboot has happened."""
         return self.stage == REQUESTED and self.boot != boot
+
+    def covers(self, tasks: str) -> bool:
+        """Whether a run with these tasks has nothing to add to the recorded one."""
+        return tasks in ("", self.tasks)
 
     def aborted(self, boot: str) -> PowerRecord:
         """The record of a machine that a failed run has returned to service. It tells the next run what is left."""

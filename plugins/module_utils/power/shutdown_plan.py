@@ -75,8 +75,9 @@ def _machine(machine: PoweredMachine) -> Iterator[Finding]:
         found = "Ansible runs on this machine, so powering it off would kill the run"
         yield fatal(machine.name, "controller", found, "Run the playbook from a machine outside the cluster")
     if is_out_of_service(machine):
-        command = Playbook("reboot", nodes=machine.name)
-        yield fatal(machine.name, "interrupted", "an interrupted reboot left it out of service", NextStep(command))
+        step = NextStep(Playbook("reboot", nodes=machine.name))
+        found = f"an interrupted {'maintenance' if machine.record.kind else 'reboot'} left it out of service"
+        yield fatal(machine.name, "interrupted", found, step)
     elif machine.is_cordoned_by_a_playbook and machine.record.stage != SHUTDOWN:
         yield foreign_cordon(machine)
     # The power may be about to go, so these do not stop the run.

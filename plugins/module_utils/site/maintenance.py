@@ -14,6 +14,8 @@ from .layout import ClusterLayout
 # The parts that an operation can stop. One that the machine does not run is ignored. MACHINE stands for all of them.
 PODS, KUBELET, API_SERVER, ETCD, VIP, MACHINE = "pods", "kubelet", "api_server", "etcd", "vip", "machine"
 PARTS = (PODS, KUBELET, API_SERVER, ETCD, VIP, MACHINE)
+# What roll_drained_tasks may stop, whatever the operation itself stops.
+DRAINED_TASK_PARTS = (PODS, API_SERVER, ETCD, VIP)
 
 
 @dataclass(frozen=True)

@@ -5,17 +5,21 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pools import HostRollOptions, Pool, Pools
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import ROLL_OPTIONS, ROLL_PENDING
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.specs import PLAYBOOKS
 
 PENDING_FILE = paths.AFTER_TASKS_DUE
 # The playbook options that tasks/roll/options.yml reads.
@@ -28,12 +32,14 @@ POOL_OPTIONS = (
     "roll_drained_tasks",
     "roll_after_tasks",
 )
+# The collection's own task files are named like its playbooks.
+COLLECTION_PREFIX, PUBLISHED = "quorum.kubeadm.", PLAYBOOKS / "task_files"
 PLAY_KEYS = {"hosts", "import_playbook", "ansible.builtin.import_playbook"}
 
 
 def task_files(variable: str, value: object, load: Callable[[str], object]) -> list[str]:
     """Return absolute paths, because Ansible would resolve relative ones inside the collection."""
-    paths = [os.path.abspath(os.path.expanduser(name)) for name in as_names(value)]
+    paths = [_path(variable, name) for name in as_names(value)]
     for path in paths:
         if problem := _file_problem(path, load):
             raise InputError(
@@ -43,6 +49,31 @@ def task_files(variable: str, value: object, load: Callable[[str], object]) -> l
                 next_step="Name a YAML file with a list of tasks. A relative path starts at the current directory",
             )
     return paths
+
+
+def digest(paths: Sequence[str]) -> str:
+    """Identify task files by their content, which is the same on every controller. "" without any."""
+    contents = b"\0".join(Path(path).read_bytes() for path in paths)
+    return hashlib.sha256(contents).hexdigest()[:16] if paths else ""
+
+
+def _path(variable: str, name: str) -> str:
+    if not name.startswith(COLLECTION_PREFIX) or os.path.isfile(name):
+        return os.path.abspath(os.path.expanduser(name))
+    published = {COLLECTION_PREFIX + path.stem: str(path) for path in sorted(PUBLISHED.glob("*.yml"))}
+    if name not in published:
+        raise InputError(
+            f"{variable} names a task file that the collection does not have. Nothing was changed",
+            found=name,
+            next_step=f"Use a path, or {' or '.join(published)}",
+        )
+    if variable != "roll_drained_tasks":
+        raise InputError(
+            f"{name} must run while the machine is out of service. Nothing was changed",
+            where=variable,
+            next_step=NextStep("Name it in another option: ", Rerun(roll_drained_tasks=name)),
+        )
+    return published[name]
 
 
 def _file_problem(path: str, load: Callable[[str], object]) -> str:
@@ -113,6 +144,7 @@ def read_pools(hosts: Iterable[str], task_vars: Mapping[str, Any]) -> Pools:
                 before_tasks=tuple(result["before_tasks"]),
                 after_tasks=tuple(result["after_tasks"]),
                 drained_tasks=tuple(result["drained_tasks"]),
+                drained_digest=result.get("drained_digest", ""),
             )
             for name, result in results.items()
         },

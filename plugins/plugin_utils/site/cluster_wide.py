@@ -54,8 +54,8 @@ INHERITED = ("kube_version",)
 # These playbooks apply no settings, and may be needed in an emergency. They refuse only differences in IDENTITY.
 APPLY_NO_SETTINGS = (
     "approve_serving_certificates", "backup_etcd", "certificates", "drill", "free_etcd_space", "kubeconfig",
-    "reboot", "reconcile", "recover_quorum", "remove_node", "repair_node", "reset", "restore_etcd", "shutdown",
-    "startup", "status", "support_bundle", "verify",
+    "maintain", "reboot", "reconcile", "recover_quorum", "remove_node", "repair_node", "reset", "restore_etcd",
+    "shutdown", "startup", "status", "support_bundle", "verify",
 )  # fmt: skip
 IDENTITY = re.compile(
     r"kube_(?:vip|api_port|api_bind_port|local_proxy.*|cluster_name|control_plane_endpoint|kubeconfig)"

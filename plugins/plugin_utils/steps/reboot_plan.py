@@ -6,6 +6,7 @@
 Options:
     only_if_needed: Reboot only the machines on which updates are waiting for it.
     upgrade_packages: Upgrade the OS packages before the reboot.
+    reboots: False to only run roll_drained_tasks.
     resume: Skip the machines that an interrupted run has rebooted.
     stable_seconds: How long a machine must stay healthy, for the estimated duration.
 """
@@ -25,6 +26,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step impo
 SPEC: dict[str, Any] = {
     "only_if_needed": {"type": "bool", "default": False},
     "upgrade_packages": {"type": "bool", "default": False},
+    "reboots": {"type": "bool", "default": True},
     "resume": {"type": "bool", "default": True},
     "stable_seconds": {"type": "float", "default": RebootRequest.stable_seconds},
 }

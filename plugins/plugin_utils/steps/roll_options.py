@@ -21,6 +21,7 @@ Results:
     batch: The value of `batch`.
     before_tasks: The absolute paths of `before_tasks`.
     drained_tasks: The absolute paths of `drained_tasks`. Empty in a playbook without that option.
+    drained_digest: Identifies the content of those files.
     after_tasks: The absolute paths of `after_tasks`.
     stops: What `drained_tasks` may stop, in addition to the operation's `service_stops`.
     pending_file: The file on the host that exists until `after_tasks` have succeeded.
@@ -34,12 +35,13 @@ from typing import Any
 from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.maintenance import API_SERVER, ETCD, PODS, VIP
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.maintenance import DRAINED_TASK_PARTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_values import running_playbook
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import (
     PENDING_FILE,
+    digest,
     task_files,
 )
 
@@ -68,8 +70,9 @@ class Step(PlanAction):
             "batch": options["batch"],
             "before_tasks": task_files("roll_before_tasks", options["before_tasks"], self._load),
             "drained_tasks": drained,
+            "drained_digest": digest(drained),
             "after_tasks": task_files("roll_after_tasks", options["after_tasks"], self._load),
-            "stops": [PODS, API_SERVER, ETCD, VIP] if drained else [],
+            "stops": list(DRAINED_TASK_PARTS) if drained else [],
             "pending_file": PENDING_FILE,
         }
 

@@ -37,6 +37,7 @@ from tests.faults.runs.final_state import unsettled
 from tests.faults.security import own_ca, rotate_ca
 from tests.faults.simulation import model, soak
 from tests.faults.supplied import supplied
+from tests.faults.upgrade import debian_13
 from tests.faults.vms import own_kernel, power_cuts, vm
 
 SUMMARY = Path(__file__).resolve().parent.parent / "RESULTS.md"
@@ -439,6 +440,7 @@ SECTIONS: dict[str, Section] = {
     "upgrades-stopped": stopped,
     "lifecycle": report_runs.lifecycle,
     "released": report_runs.released,
+    "debian-13": debian_13.section,
     "previews": report_runs.previews,
     "losses": losses,
     "losses-external": losses_external,

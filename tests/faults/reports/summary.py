@@ -50,6 +50,7 @@ SUBJECTS = {
     "upgrades-stopped": "Upgrade stopped by a failed host or a blocking PDB",
     "lifecycle": "Install, back up, renew, restore and replace on one cluster",
     "released": "Operating a 1.36.3 cluster that the previous release built",
+    "debian-13": "`maintain` with a task file, and Debian 12 to 13 with `reboot`, each failed and resumed",
     "previews": "Upgrade to a prerelease, then rollback",
     "losses": "Replacing a lost control plane, load balancer and worker",
     "losses-external": "Replacing lost external etcd hosts",

@@ -45,5 +45,5 @@ DRIVERS: dict[str, Callable[[Run], None]] = {
     "rotate_encryption_key": encryption.rotate_encryption_key,
     "migrate_cni": pod_network.migrate_cni,
     "verify": verify.verify_playbook,
-    **dict.fromkeys(("move_node", "adopt", "drill"), records_only.leave_record),
+    **dict.fromkeys(("move_node", "adopt", "drill", "maintain"), records_only.leave_record),
 }

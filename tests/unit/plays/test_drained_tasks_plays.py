@@ -69,3 +69,25 @@ def test_a_failure_keeps_the_whole_batch_cordoned_and_stops_the_run(tmp_path: Pa
         assert f"{node} is not back in service" in plays.output
     assert "roll_drained_tasks did not finish on w" in last_error(plays)
     assert "It repeats these tasks on w" in last_error(plays)
+
+
+def test_maintain_resumes_at_the_failed_machine_and_reboots_nothing(tmp_path: Path) -> None:
+    plays = powered(tmp_path)
+    plays.variables["reboot_upgrade_packages"] = True
+    plays.answers["web_request"] = {"w1": {"failed": True, "msg": "no such device"}, "*": {}}
+    options = ("-e", f"nodes=lb2,w1,w2 roll_drained_tasks={task_file(plays)}")
+    assert plays.play("maintain", *options) == 2, plays.output
+    for call in plays.of("machine_step"):
+        if call.arguments["step"] == "record":
+            plays.answers["machine_info"][call.host]["machine"]["record"] |= call.arguments
+    plays.answers["web_request"] = {"*": {}}
+    assert plays.play("maintain", *options) == 0, plays.output
+    steps = ("started", "drained", "firmware", "last", "healthy", "uncordoned", "done")
+    assert story(plays, *STEPS)[:-3] == ["queued w2", *(f"{step} {node}" for node in ("w1", "w2") for step in steps)]
+    assert "Finished by an earlier run: lb2" in plays.output
+
+
+def test_the_published_task_file_is_named_like_a_playbook(tmp_path: Path) -> None:
+    plays = powered(tmp_path)
+    assert plays.play("reboot", "--check", "-e", "roll_drained_tasks=quorum.kubeadm.debian_13") == 0, plays.output
+    assert "playbooks/task_files/debian_13.yml" in plays.output

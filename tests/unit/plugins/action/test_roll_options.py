@@ -18,7 +18,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import ContainerdUpgrade, RollingRestart
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import ROLL_OPTIONS, ROLL_PENDING
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_checks import expected
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools, task_files
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import (
+    digest,
+    read_pools,
+    task_files,
+)
 from tests.unit.upgrade_world import NEW, inspection, planned
 
 WORKERS = [f"w{number}" for number in range(1, 7)]
@@ -132,3 +136,23 @@ def test_the_plan_names_the_operation() -> None:
     text = planned(inspection(NEW), ContainerdUpgrade(NEW, nodes=["w1"])).text(200)
     assert text.startswith("Upgrade containerd to 2.")
     assert "upgrade containerd and runc" in text
+
+
+@pytest.mark.parametrize(
+    ("variable", "name", "words"),
+    [
+        ("roll_drained_tasks", "quorum.kubeadm.debian13", "Use a path, or quorum.kubeadm.debian_13"),
+        ("roll_before_tasks", "quorum.kubeadm.debian_13", "must run while the machine is out of service"),
+    ],
+)
+def test_a_published_task_file_needs_its_name_and_a_drained_machine(variable: str, name: str, words: str) -> None:
+    with pytest.raises(InputError, match=words):
+        task_files(variable, name, lambda _path: [{}])
+
+
+def test_task_files_are_identified_by_their_content(tmp_path: Path) -> None:
+    for name, content in (("a", "one"), ("copy", "one"), ("b", "two")):
+        (tmp_path / name).write_text(content)
+    first, copy, other = (digest([str(tmp_path / name)]) for name in ("a", "copy", "b"))
+    assert first == copy != other
+    assert digest([]) == ""
