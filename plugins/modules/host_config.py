@@ -77,6 +77,9 @@ options:
         description: Command that validates the new file. V({}) is replaced with the path of a temporary copy.
         type: list
         elements: str
+      origin:
+        description: The file on the controller that the content comes from. A failed validation names it.
+        type: str
   create_parents:
     description: Create the missing directories of O(files). Existing ones keep their mode and owner.
     type: bool

@@ -66,6 +66,7 @@ FILE_OPTIONS: dict[str, Any] = {
     "content_b64": {"type": "str"},
     "secret_b64": {"type": "str", "no_log": True},
     "validate": {"type": "list", "elements": "str"},
+    "origin": {"type": "str"},
 }
 CONTENTS = ("content", "content_b64", "secret_b64")
 UNIT_OPTIONS: dict[str, Any] = {

@@ -28,6 +28,8 @@ class FileSpec:
     group: str = "root"
     secret: bool = False
     validate: tuple[str, ...] = ()
+    # The user's file on the controller, if this is a copy of one.
+    origin: str = ""
 
 
 @dataclass(frozen=True)
@@ -141,4 +143,5 @@ def parse_spec(options: dict[str, Any], content: bytes | None) -> FileSpec:
         group=options["group"],
         secret=options.get("secret_b64") is not None,
         validate=tuple(options.get("validate") or ()),
+        origin=options.get("origin") or "",
     )

@@ -161,9 +161,10 @@ class Files:
                     f"{spec.validate[0]} is needed to validate the new file, but is not installed. Nothing was changed"
                 )
             found = f"exit status {answer.code}: {output}"
-            raise CommandError(
-                what, where=spec.path, found=found, next_step="Correct the variables that the file is generated from"
-            )
+            source = "the variables that the file is generated from"
+            if spec.origin:
+                source = f"{spec.origin} on the controller"
+            raise CommandError(what, where=spec.path, found=found, next_step=f"Correct {source}")
 
     def apply(self, plan: FilePlan) -> None:
         for path in plan.leftovers:

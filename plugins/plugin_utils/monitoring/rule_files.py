@@ -115,5 +115,8 @@ def read_rule_files(paths: Sequence[str]) -> list[RuleFile]:
 
 def host_files(paths: Sequence[str], *, validate: bool) -> list[dict[str, Any]]:
     """Return the files as the option `files` of host_config."""
-    validation = {"validate": list(PROMTOOL)} if validate else {}
-    return [{"path": file.destination, "content": file.text, **validation} for file in read_rule_files(paths)]
+    files = []
+    for file in read_rule_files(paths):
+        validation = {"validate": list(PROMTOOL), "origin": str(file.source)} if validate else {}
+        files.append({"path": file.destination, "content": file.text, **validation})
+    return files

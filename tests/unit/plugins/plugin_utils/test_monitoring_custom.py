@@ -12,6 +12,10 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, WARNING, Finding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_specs import parse_spec
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.files import Files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.jobs import (
     API,
     API_LATENCY,
@@ -28,6 +32,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.later_stages i
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.stage_check import rule_files
 from tests.monitoring.rules import CUSTOM_RULES
+from tests.unit.plugins.module_utils.fake_host import FakeHost
 
 PODS = {"resource": "pods", "verb": "GET", "le": "1"}
 KEPT = {"kube-scheduler": ["scheduler_pending_*"]}
@@ -88,6 +93,17 @@ def test_a_rule_file_keeps_its_text(file: Path, encoding: str) -> None:
     assert host_files([str(file)], validate=False) == [
         {"path": "/etc/quorum-kubeadm/monitoring/rules.d/team__a_.yml", "content": CUSTOM_RULES}
     ]
+
+
+def test_a_rule_that_promtool_rejects_names_the_users_file(file: Path, tmp_path: Path) -> None:
+    (options,) = host_files([str(file)], validate=True)
+    spec = parse_spec({**options, "mode": "0644", "owner": "0", "group": "0"}, options["content"].encode())
+    host = FakeHost(tmp_path / "monitor", {"promtool": Result(1, "", "could not parse expression")})
+    host.write(spec.path, "groups: []\n")
+    writer = Files(host)
+    with pytest.raises(CommandError, match="could not parse expression") as failure:
+        writer.validate(writer.plan([], [spec], []))
+    assert failure.value.next_step == f"Correct {file} on the controller"
 
 
 def test_the_built_in_rules_pass_the_checks() -> None:
