@@ -32,7 +32,7 @@ class ActionModule(ControllerApiAction):
         show, warn = (_ignore, _ignore) if options["quiet"] else (self.messages.display, self.messages.warning)
         waiter = Waiter(options["wait_seconds"], show, self.require_lock)
         installation = Installation(addons, waiter, warn, diff=bool(self._task.diff))
-        return installation.preview() if options["new_cluster"] else installation.run(api)
+        return installation.preview() if options["new_cluster"] else installation.run(api, options["nodes"])
 
     def _api(self, options: Mapping[str, Any], task_vars: dict[str, Any] | None) -> KubeApi:
         if not options["new_cluster"]:

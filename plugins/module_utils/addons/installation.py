@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from typing import Any
 
@@ -38,12 +38,13 @@ class Installation:
         """The result for a cluster that does not exist yet."""
         return self._announce([plan_for_new_cluster(addon) for addon in self._addons], objects=True)
 
-    def run(self, api: KubeApi) -> dict[str, Any]:
+    def run(self, api: KubeApi, nodes: Collection[str] = ()) -> dict[str, Any]:
+        """nodes: those of the inventory."""
         try:
             plans = plan_addons(api, self._addons)
             result = self._announce(plans, objects=api.dry_run)
             for plan in () if api.dry_run else plans:
-                apply_addon(api, plan, self._waiter)
+                apply_addon(api, plan, self._waiter, nodes)
         except KubeadmError as exc:
             raise self._messages.error(exc) from None
         return result

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from ..common.next_steps import Manual, NextStep, Playbook, Shell
@@ -39,7 +39,7 @@ def _explained(state: Object) -> str:
 
 
 def rollout(workload: Object, absent: int = 0) -> tuple[str, int]:
-    """The remainder of a rollout, as text and as a number. absent: pods that cannot start as their node is down."""
+    """The remainder of a rollout, as text and as a number. absent: pods that are not waited for."""
     spec, status, kind = workload["spec"], workload.get("status") or {}, workload["kind"]
     strategy = spec.get("updateStrategy") or {}
     if kind == "DaemonSet":
@@ -96,10 +96,13 @@ def _last_warning(api: KubeApi, obj: Object) -> str:
     return _explained(max(events, key=lambda one: one.get("lastTimestamp") or one.get("eventTime") or "", default={}))
 
 
-def _on_silent_nodes(api: KubeApi, pods: Sequence[Object]) -> list[Object]:
+def _on_excused_nodes(api: KubeApi, pods: Sequence[Object], inventory: Collection[str]) -> list[Object]:
+    """A node may be down, or outside the inventory, like a virtual node that cannot run the pod."""
     nodes = api.list("/api/v1/nodes", {"resourceVersion": "0"}) if pods else []
-    silent = {node["metadata"]["name"] for node in nodes if _condition(node, "Ready").get("status") == "Unknown"}
-    return [pod for pod in pods if pod["spec"].get("nodeName") in silent]
+    excused = {node["metadata"]["name"] for node in nodes if _condition(node, "Ready").get("status") == "Unknown"}
+    if inventory:
+        excused |= {node["metadata"]["name"] for node in nodes}.difference(inventory)
+    return [pod for pod in pods if pod["spec"].get("nodeName") in excused]
 
 
 def _diagnosis(api: KubeApi, workload: Object, unready: Sequence[Object]) -> tuple[str, Shell]:
@@ -114,7 +117,7 @@ def _diagnosis(api: KubeApi, workload: Object, unready: Sequence[Object]) -> tup
     return f"pod {name}{f' on {node}' if node else ''}: {cause}", command
 
 
-def _workload_obstacle(api: KubeApi, workload: Object) -> NotReady | None:
+def _workload_obstacle(api: KubeApi, workload: Object, inventory: Collection[str]) -> NotReady | None:
     is_job = group_kind(workload) == JOB
     done = _holds(workload, "Complete") or workload["spec"].get("suspend")
     state, left = ("" if done else "not complete", 0) if is_job else rollout(workload)
@@ -124,7 +127,7 @@ def _workload_obstacle(api: KubeApi, workload: Object) -> NotReady | None:
     if workload["kind"] == "Deployment":
         # Other controllers delete their finished pods, and those of a Job explain its failure.
         unready = [pod for pod in unready if not is_finished(pod)]
-    if group_kind(workload) == DAEMON_SET and (absent := _on_silent_nodes(api, unready)):
+    if group_kind(workload) == DAEMON_SET and (absent := _on_excused_nodes(api, unready, inventory)):
         unready = [pod for pod in unready if pod not in absent]
         if not unready and not rollout(workload, len(absent))[0]:
             return None
@@ -139,8 +142,8 @@ def _workload_obstacle(api: KubeApi, workload: Object) -> NotReady | None:
     return NotReady(f"{title(workload)}: {state}" + (f" ({cause})" if cause else ""), step, left, failed)
 
 
-def obstacle(api: KubeApi, obj: dict[str, Any]) -> NotReady | None:
-    """Read an object of a kind in AWAITED. Returns None once it is ready."""
+def obstacle(api: KubeApi, obj: dict[str, Any], inventory: Collection[str] = ()) -> NotReady | None:
+    """Read an object of a kind in AWAITED. Returns None once it is ready. inventory: its nodes, if they are known."""
     live = api.find(api.resource(obj).path(obj))
     if live is None:
         return (
@@ -149,7 +152,7 @@ def obstacle(api: KubeApi, obj: dict[str, Any]) -> NotReady | None:
             else NotReady(f"{title(obj)} was deleted", NextStep("Run ", Playbook("site"), " again"), final=True)
         )
     if group_kind(obj) != CRD:
-        return _workload_obstacle(api, live)
+        return _workload_obstacle(api, live, inventory)
     names = _condition(live, "NamesAccepted")
     conflict = f" ({_explained(names)})" if names.get("status") == "False" else ""
     return None if _holds(live, "Established") else NotReady(f"{title(obj)} is not established{conflict}")

@@ -13,7 +13,7 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from ..common.findings import Finding, fatal, warning
-from ..common.next_steps import CONTROLLER, OR, AddHost, NextStep, Playbook, SetVariable, Shell
+from ..common.next_steps import CONTROLLER, OR, AddHost, Manual, NextStep, Playbook, SetVariable, Shell
 from ..common.unchecked import mapping
 from ..common.version import Version, image_version, known_version, parse_version
 from ..operation.snapshot import CONTROL_PLANE
@@ -124,14 +124,14 @@ def check_other_nodes(cluster: Mapping[str, Any], inventory: Collection[str], ve
         if node["name"] in inventory or kubelet is None:
             continue
         problem = _left_behind(node, kubelet, parse_version(version))
+        if_gone = (OR, ". If the machine is gone, run ", Playbook("remove_node", nodes=node["name"]))
         if problem:
-            step = NextStep(
-                AddHost(node["name"]).saying("Add it to the inventory"),
-                OR,
-                ". If the machine is gone, run ",
-                Playbook("remove_node", nodes=node["name"]),
-            )
+            step = NextStep(AddHost(node["name"]).saying("Add it to the inventory"), *if_gone)
             yield fatal(str(node["name"]), "node", f"this node is not in the inventory, and {problem}", step)
+        elif not node.get("ready") and KUBE_PROXY in outdated_addons(cluster, version):
+            # One unavailable pod uses up the DaemonSet's maxUnavailable, so no other node gets the new version.
+            found = "this node is not in the inventory and not Ready, which can stall the rollout of kube-proxy"
+            yield warning(str(node["name"]), "node", found, NextStep(Manual("Repair the node"), *if_gone))
 
 
 def _left_behind(node: Mapping[str, Any], kubelet: Version, target: Version) -> str:

@@ -17,13 +17,14 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.field_owners
     is_applied,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.pruning import CUSTOM, REST, WEBHOOKS, phase
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.readiness import pod_problem, rollout
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.readiness import obstacle, pod_problem, rollout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import AddonRecord
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.redaction import Redactor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.version_rules import refuse_skipped_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.waiting import NotReady, Waiter
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
+from tests.unit.doubles.api import FakeApi
 from tests.unit.doubles.clock import FakeClock
 
 Object = dict[str, Any]
@@ -107,6 +108,28 @@ def test_a_rollout_is_done_when_the_new_pods_are_available(kind: str, spec: Obje
     text, left = rollout({"kind": kind, "metadata": {"generation": 2}, "spec": spec, "status": status})
     assert lacks in text
     assert bool(text) == bool(left) == bool(lacks)
+
+
+@pytest.mark.parametrize(
+    ("inventory", "updated", "is_ready"),
+    [(["w1"], 2, True), (["w1", "virtual"], 2, False), ([], 2, False), (["w1"], 0, False)],
+)
+def test_a_daemon_set_is_not_awaited_outside_the_inventory(inventory: list[str], updated: int, is_ready: bool) -> None:
+    daemon_set = {
+        "apiVersion": "apps/v1",
+        "kind": "DaemonSet",
+        "metadata": {"name": "web", "namespace": "web"},
+        "spec": {"selector": {"matchLabels": {"app": "web"}}},
+        "status": {"desiredNumberScheduled": 2, "updatedNumberScheduled": updated, "numberAvailable": 1},
+    }
+    api = FakeApi({"/apis/apps/v1": {"resources": [{"name": "daemonsets", "kind": "DaemonSet", "namespaced": True}]}})
+    api.add("/apis/apps/v1/namespaces/web/daemonsets", daemon_set)
+    for name, ready in (("w1", "True"), ("virtual", "False")):
+        metadata = {"name": name, "namespace": "web", "uid": name, "labels": {"app": "web"}}
+        status = {"conditions": [{"type": "Ready", "status": ready}]}
+        api.add("/api/v1/namespaces/web/pods", {"metadata": metadata, "spec": {"nodeName": name}, "status": status})
+        api.add("/api/v1/nodes", {"metadata": {"name": name}})
+    assert (obstacle(api, daemon_set, inventory) is None) == is_ready
 
 
 def test_the_problem_of_a_pod_is_read_from_its_status() -> None:

@@ -72,6 +72,16 @@ def test_nodes_outside_the_inventory(role: str, kubelet: str, ready: bool, refus
     assert list(subject.check_other_nodes(cluster, ["x"], NEW)) == []
 
 
+@pytest.mark.parametrize(("ready", "proxy", "warns"), [(False, OLD, True), (True, OLD, False), (False, NEW, False)])
+def test_a_node_outside_the_inventory_that_can_stall_kube_proxy(ready: bool, proxy: str, warns: bool) -> None:
+    cluster = {
+        "nodes": [{"name": "x", "role": "worker", "kubelet_version": OLD, "ready": ready}],
+        "addons": {"kube-proxy": {"image": f"registry.k8s.io/kube-proxy:v{proxy}"}},
+    }
+    findings = subject.check_other_nodes(cluster, ["cp1"], NEW)
+    assert [(finding.host, finding.level) for finding in findings] == ([("x", "warning")] if warns else [])
+
+
 def test_the_dry_run_has_the_new_images() -> None:
     objects = subject.updated_objects(cluster_result(OLD), NEW, ["kube-proxy"], stores_configuration=True)
     assert [one["metadata"]["name"] for one in objects] == ["kubeadm-config", "kubelet-config", "kube-proxy"]
