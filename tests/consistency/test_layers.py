@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import ast
+from functools import cache
+from graphlib import CycleError, TopologicalSorter
 from importlib.util import resolve_name
 from pathlib import Path
 
+import pytest
+
 from docs.reference.indexes import layers
-from tests.consistency.repo import ROOT
+from tests.consistency.repo import ROOT, where
 from tests.consistency.rules import rule
 
 BASE = "ansible_collections.quorum.kubeadm.plugins.module_utils"
@@ -22,19 +26,32 @@ def package_of(path: Path) -> str:
     return path.relative_to(UTILS).parts[0] if path.parent != UTILS else ""
 
 
-def imported(path: Path) -> set[str]:
-    """The module_utils packages that a file imports, including lazy imports."""
-    found = set()
+@cache
+def imported_files(path: Path) -> set[Path]:
+    """The files of module_utils that a file imports, including lazy imports."""
+    candidates = set()
     here = ".".join([BASE, *path.relative_to(UTILS).parts[:-1]])
     for node in ast.walk(ast.parse(path.read_text())):
         if not isinstance(node, ast.ImportFrom):
             continue
         module = resolve_name("." * node.level + (node.module or ""), here)
         if (module + ".").startswith(BASE + "."):
-            inside = module[len(BASE) + 1 :]
-            names = [inside] if inside else [alias.name for alias in node.names]
-            found |= {"" if (UTILS / f"{name}.py").exists() else name.split(".")[0] for name in names}
-    return found
+            base = UTILS.joinpath(*module.removeprefix(BASE).split("."))
+            candidates |= {base.with_suffix(".py"), *(base / f"{alias.name}.py" for alias in node.names)}
+    return {candidate for candidate in candidates if candidate.is_file()}
+
+
+def imported(path: Path) -> set[str]:
+    """The packages of those files."""
+    return set(map(package_of, imported_files(path)))
+
+
+def test_no_files_import_each_other() -> None:
+    graph = {where(path): map(where, imported_files(path)) for path in UTILS.rglob("*.py")}
+    try:
+        TopologicalSorter(graph).prepare()
+    except CycleError as cycle:
+        pytest.fail(f"Move what they share to another file: {' <- '.join(cycle.args[1])}")
 
 
 def test_every_package_has_its_level() -> None:

@@ -8,12 +8,13 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Mapping
-from typing import Any, NamedTuple
+from typing import Any
 
 from ..host.host import Host
 from ..host.kernel import READY, Kernel
 from ..host.ssh_session import read_ssh_session
 from ..host.systemd import Unit, read_units
+from .firewalls import Firewalls
 
 UNITS = ("firewalld", "nftables")
 # Tables owned by firewalld, Kubernetes, flannel and our monitors, and the iptables tables that do not filter.
@@ -22,22 +23,6 @@ _IGNORED = re.compile(
 )
 # Matches iptables filtering that does not come from Kubernetes or the pod network.
 _FILTERS = re.compile(r"^(:INPUT DROP|-A (INPUT|FORWARD) (?!.*-j (KUBE|FLANNEL|CNI)-))", re.MULTILINE)
-
-
-class Firewalls(NamedTuple):
-    firewalld: bool
-    ufw: bool
-    # The output of iptables-save and ip6tables-save, if it contains rules that may block traffic.
-    iptables: str
-    ip6tables: str
-    # Family and name of each user-defined nftables table.
-    tables: tuple[tuple[str, str], ...]
-    # Whether nftables.service loads them at boot.
-    lasting: bool
-
-    @property
-    def found(self) -> bool:
-        return bool(self.firewalld or self.ufw or self.iptables or self.ip6tables or self.tables)
 
 
 def find_firewalls(host: Host, units: Mapping[str, Unit] | None = None) -> Firewalls:

@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from ..host.host import Host
 from . import firewalld, iptables, nftables, ufw
-from .detect import Firewalls
+from .firewalls import Firewalls
 from .rules import IP6TABLES, Chain
 
 
