@@ -185,7 +185,7 @@ def variables(settings: Settings) -> dict[str, object]:
     """Return the host variables for nodes with burdens."""
     swap_is_on = len(Path("/proc/swaps").read_text(encoding="ascii").splitlines()) > 1
     return {
-        **upstream_variables(MockUpstream(settings, publications.tree(settings, VERSION))),
+        **upstream_variables(MockUpstream(settings, publications.build_mirror(settings, VERSION))),
         # These nodes also run without kube_version in the inventory or on the command line.
         "kube_bundle_dir": f"{DOWNLOADS}/{VERSION}",
         # swapoff in a container turns off the swap of the machine that runs the lab.

@@ -59,7 +59,7 @@ def _root(work: Path) -> None:
     debootstrap(SUITE, "minbase", PACKAGES, work / "root.tar", hooks)
 
 
-def tree(settings: Settings, *kube_versions: str) -> Path:
+def build_mirror(settings: Settings, *kube_versions: str) -> Path:
     """Build or reuse all published files for these releases."""
     versions = sorted(set(kube_versions))
     bundles = [(settings.cache / "bundles" / version).resolve() for version in versions]
@@ -68,23 +68,24 @@ def tree(settings: Settings, *kube_versions: str) -> Path:
             raise LabError(
                 f"Kubernetes {version} has not been built yet.", f"python3 -m lab artifacts --kube-version {version}"
             )
-    made_by = image(settings)
+    builder_image = image(settings)
     recipe = [Path(str(module.__file__)) for module in (download_sources, debs, kube_packages, registry, rpms)]
-    key = content_key([bundle.name for bundle in bundles], made_by, Path(__file__), *recipe)
-    return cached(settings.cache, "publications", "+".join(versions), key, lambda work: _make(work, bundles, made_by))
+    key = content_key([bundle.name for bundle in bundles], builder_image, Path(__file__), *recipe)
+    build = partial(_make, bundles=bundles, builder_image=builder_image)
+    return cached(settings.cache, "publications", "+".join(versions), key, build)
 
 
-def all_checksums(made: Path) -> dict[str, str]:
+def all_checksums(mirror: Path) -> dict[str, str]:
     """Return the checksums of all release files, by URL."""
-    return dict(json.loads((made / CHECKSUMS).read_text()))
+    return dict(json.loads((mirror / CHECKSUMS).read_text()))
 
 
-def own_checksums(made: Path) -> dict[str, str]:
+def own_checksums(mirror: Path) -> dict[str, str]:
     """Return checksums for the lab's builds of files that the collection pins. Other files have a checksum file."""
-    return {url: checksum for url, checksum in all_checksums(made).items() if url in checksums.CHECKSUMS}
+    return {url: checksum for url, checksum in all_checksums(mirror).items() if url in checksums.CHECKSUMS}
 
 
-def _make(work: Path, bundles: Sequence[Path], made_by: str) -> None:
+def _make(work: Path, bundles: Sequence[Path], builder_image: str) -> None:
     stub = work / "stub"
     stub.write_text(kube_packages.STUB)
     stub.chmod(0o755)
@@ -95,7 +96,7 @@ def _make(work: Path, bundles: Sequence[Path], made_by: str) -> None:
         # The specs name files by their paths on this machine.
         volumes = [f"{work}:{work}", *(f"{bundle}:{bundle}:ro" for bundle in bundles)]
         mounts = [word for volume in volumes for word in ("--volume", volume)]
-        run([*RUN, "--rm", "--network", "none", *mounts, made_by, "/usr/local/lib/upstream/build", work])
+        run([*RUN, "--rm", "--network", "none", *mounts, builder_image, "/usr/local/lib/upstream/build", work])
 
     def images() -> None:
         for bundle in bundles:

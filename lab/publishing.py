@@ -160,7 +160,7 @@ class MockUpstream:
 
 def up(settings: Settings, *kube_versions: str) -> MockUpstream:
     """Start the server with these releases, or replace a running one."""
-    tree = publications.tree(settings, *kube_versions)
+    tree = publications.build_mirror(settings, *kube_versions)
     image, net = publications.image(settings), network.ensure(like_existing(settings))
     down(settings)
     command: list[str | Path] = [*RUN, "--detach", "--name", settings.container(NODE), "--hostname", NODE]
@@ -175,7 +175,7 @@ def up(settings: Settings, *kube_versions: str) -> MockUpstream:
 
 def ensure(settings: Settings, *kube_versions: str) -> MockUpstream:
     """Start the server, unless it is already running with exactly these releases."""
-    wanted = MockUpstream(settings, publications.tree(settings, *kube_versions))
+    wanted = MockUpstream(settings, publications.build_mirror(settings, *kube_versions))
     server = containers(settings).get(NODE)
     if server and server.running and inside(settings, NODE, "cat /srv/publications/fingerprint") == wanted.fingerprint:
         return wanted

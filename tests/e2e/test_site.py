@@ -112,7 +112,7 @@ def test_no_secret_is_in_the_log_or_in_a_process(site: Site, first: tuple[Run, P
     # Any other string of 64 hex digits must be a known checksum.
     manifests = f"{delivered.DOWNLOADS}/*/manifest.json"
     public = site.on("cp1", "sh", "-c", f"cat {manifests} /var/lib/quorum-kubeadm/receipts/*.json")
-    public += " ".join(publications.all_checksums(publications.tree(site.settings, *site.releases)).values())
+    public += " ".join(publications.all_checksums(publications.build_mirror(site.settings, *site.releases)).values())
     for node in ("cp2", "cp3", "w1", "lb1", "lb2"):
         public += site.on(node, "sh", "-c", "cat /var/lib/quorum-kubeadm/receipts/*.json")
     unknown = [found for found in secrets_in(run.text) if found not in public]
