@@ -58,33 +58,41 @@ def desired_kubelet(nodes: Iterable[NodeInfo]) -> kubelet.Fields | None:
 def node_drift(node: NodeInfo, result: Mapping[str, Any], desired: kubelet.Fields | None) -> NodeDrift:
     """result: what drift_info has registered. Its error is not shown, because it may quote a secret."""
     host, drift = node.name, mapping(result.get("drift"))
-    found = list(kubelet.service_edits(host, node))
+    differences = list(kubelet.service_edits(host, node))
     if not drift:
+        if not (result.get("unreachable") or result.get("failed")):
+            return NodeDrift(tuple(differences), ())
         reason = "the host is unreachable" if result.get("unreachable") else "they could not be read"
-        has_failed = result.get("unreachable") or result.get("failed")
-        return NodeDrift(tuple(found), (Unchecked(host, "manifests and kubelet files", reason),) if has_failed else ())
-    found += [Difference(**one) for one in drift["differences"]]
-    found += compare_files(node, drift["newer_files"])
+        return NodeDrift(tuple(differences), (Unchecked(host, "manifests and kubelet files", reason),))
+    differences += [Difference(**fields) for fields in drift["differences"]]
+    differences += compare_files(node, drift["newer_files"])
     if drift["kubelet"]["stored"]:
-        found += kubelet.compare_config(host, drift["kubelet"]["running"], drift["kubelet"]["stored"], desired)
-    return NodeDrift(tuple(found), tuple(Unchecked(host, *problem) for problem in drift["problems"].items()))
+        differences += kubelet.compare_config(host, drift["kubelet"]["running"], drift["kubelet"]["stored"], desired)
+    return NodeDrift(tuple(differences), tuple(Unchecked(host, *problem) for problem in drift["problems"].items()))
+
+
+def is_discarded(difference: Difference, operation: str, kept: kubelet.Fields) -> bool:
+    if difference.origin == PENDING:
+        return False
+    if difference.area == kubelet.CONFIG and difference.item in kept:
+        return False
+    if operation == "upgrade" and difference.item.startswith(DROP_INS):
+        return True
+    return difference.area in REWRITES[operation]
 
 
 def discarded(differences: Iterable[Difference], operation: str, kept: kubelet.Fields) -> list[Difference]:
     """The manual changes that the operation undoes. kept: the node's kubelet_config, which overrides config.yaml."""
-    return [
-        one
-        for one in differences
-        if one.origin != PENDING
-        and (one.area in REWRITES[operation] or (operation == "upgrade" and one.item.startswith(DROP_INS)))
-        and not (one.area == kubelet.CONFIG and one.item in kept)
-    ]
+    return [difference for difference in differences if is_discarded(difference, operation, kept)]
 
 
 def discarded_lines(differences: Iterable[Difference]) -> list[str]:
     groups = grouped(differences)
-    lines = [f"This run discards {counted(len(groups), 'setting')} that the inventory does not have:"] if groups else []
-    for hosts, one in groups:
-        lines += [f"  {one.id} ({hosts})", f"      {one.found}"]
-        lines += [f"      To keep it, {one.keep}"] if one.keep else []
+    if not groups:
+        return []
+    lines = [f"This run discards {counted(len(groups), 'setting')} that the inventory does not have:"]
+    for hosts, difference in groups:
+        lines += [f"  {difference.id} ({hosts})", f"      {difference.found}"]
+        if difference.keep:
+            lines.append(f"      To keep it, {difference.keep}")
     return lines

@@ -17,7 +17,7 @@ from ..common.times import try_parse_stamp
 from ..errors import KubeadmError, RefusedError
 from ..snapshot.etcdutl import SnapshotStatus
 from ..snapshot.file import LOG_SEGMENT, required_space
-from ..snapshot.run import SnapshotIo, read_snapshot, require_space
+from ..snapshot.run import SnapshotIo, read_complete_snapshot, require_space
 from .data_dir import DataDir
 from .data_dir_plan import (
     ACTIVATED,
@@ -50,7 +50,7 @@ class RestoreIo:
     # Takes a working directory, and provides the path of the etcd binary for the duration of the context.
     program: Callable[[str], AbstractContextManager[str]]
     apply_log: Callable[[str, str], None]  # runs etcd on a copy of the data until all log entries are applied
-    read_snapshot: Callable[[str], Iterator[bytes]]  # a stopped member's database in the format of a snapshot
+    snapshot_of: Callable[[str], Iterator[bytes]]  # a stopped member's database in the format of a snapshot
     new_token: Callable[[], str]
     snapshot_cas: Callable[[str], list[str]]  # fingerprints of the cluster CAs that a snapshot contains
     clock: Callable[[], float] = time.time
@@ -73,7 +73,7 @@ class VerifiedSnapshot:
 def verify_snapshot(io: RestoreIo, path: str) -> VerifiedSnapshot:
     """Raises RefusedError when the file is not a complete snapshot."""
     io.snapshots.tools.require("status")
-    contents, status = read_snapshot(io.snapshots, path, path), io.snapshots.tools.status(path)
+    contents, status = read_complete_snapshot(io.snapshots, path, path), io.snapshots.tools.status(path)
     stamp = TIME_IN_NAME.search(path)
     stamped = try_parse_stamp(stamp.group(1)) if stamp else None
     taken = stamped.timestamp() if stamped else io.data.modified_at(path)
@@ -129,8 +129,8 @@ def _snapshot_own_data(io: RestoreIo, status: DataDirStatus) -> SnapshotStatus:
     data.copy_member(status.log)
     with io.program(data.work_dir) as program:
         io.apply_log(program, data.copy_dir)
-    io.snapshots.store.write(data.snapshot_path, io.read_snapshot(data.copied_database()))
-    read_snapshot(io.snapshots, data.snapshot_path, data.snapshot_path)
+    io.snapshots.store.write(data.snapshot_path, io.snapshot_of(data.copied_database()))
+    read_complete_snapshot(io.snapshots, data.snapshot_path, data.snapshot_path)
     return io.snapshots.tools.status(data.snapshot_path)
 
 

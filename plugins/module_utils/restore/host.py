@@ -85,7 +85,7 @@ def restore_io(params: dict[str, Any]) -> RestoreIo:
         snapshots=SnapshotIo(SnapshotStore(data.work_dir), tools, no_client, no_save),
         program=lambda folder: isolated_etcd.etcd_program(host, params["etcd"], params["ctr"], folder),
         apply_log=lambda program, folder: isolated_etcd.apply_log(host, program, folder, seconds),
-        read_snapshot=isolated_etcd.snapshot_of,
+        snapshot_of=isolated_etcd.snapshot_of,
         new_token=lambda: dated_token(time.time(), os.urandom(8).hex()),
         snapshot_cas=snapshot_cas,
     )

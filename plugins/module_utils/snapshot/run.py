@@ -135,7 +135,7 @@ def plan_save(io: SnapshotIo, params: Mapping[str, Any]) -> SnapshotPlan:
     )
 
 
-def read_snapshot(io: SnapshotIo, path: str, shown: str) -> SnapshotContents:
+def read_complete_snapshot(io: SnapshotIo, path: str, shown: str) -> SnapshotContents:
     """Read a file. Refuse it if it is not a complete snapshot."""
     contents = io.store.read(path)
     found = find_defect(contents)
@@ -203,7 +203,7 @@ def take_snapshot(io: SnapshotIo, plan: SnapshotPlan, seconds: float) -> TakenSn
     with io.store.work_directory() as work:
         file = os.path.join(work, "db")
         io.save(plan.source.url, file)
-        contents = read_snapshot(io, file, plan.source.url)
+        contents = read_complete_snapshot(io, file, plan.source.url)
         if plan.verify != "none":
             status = io.tools.status(file)
             require_current(plan.source, status.revision, io.connect)
@@ -250,7 +250,7 @@ def verify_file(io: SnapshotIo, params: Mapping[str, Any], *, effects: bool) -> 
     """Verify a snapshot file. Without `effects`, the test restore is skipped."""
     path, verify = params["path"], params["verify"]
     io.tools.require(verify)
-    contents = read_snapshot(io, path, path)
+    contents = read_complete_snapshot(io, path, path)
     status = io.tools.status(path) if verify != "none" else None
     steps = ["compare its checksum", *(["check it with `etcdutl snapshot status`"] if status else [])]
     served = None

@@ -44,11 +44,11 @@ def check_values(playbook: str, given: GivenValues, host_count: int) -> None:
     for name, values in given.items():
         for text, hosts in values.items():
             value = json.loads(text)
-            if valid := expected(options[name], value) or _expected_selection(name, options[name], value):
+            if expectation := expected(options[name], value) or _expected_selection(name, options[name], value):
                 scope = f" on {_host_list(hosts)}" if len(hosts) < host_count else ""
                 # A mapping may contain secrets, as a malformed kube_addons does.
                 problems.append(f"{name} is {'a mapping' if isinstance(value, dict) else repr(value)}{scope}")
-                fixes.append(f"{name} to {valid}")
+                fixes.append(f"{name} to {expectation}")
     if problems:
         raise InputError(
             f"{'An option is' if len(problems) == 1 else 'Several options are'} invalid. Nothing was changed",
