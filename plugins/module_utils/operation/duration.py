@@ -18,6 +18,8 @@ from .snapshot import WORKER, Machine
 # With this many workers, the suggested batch has at least two.
 LARGE_CLUSTER = 20
 SUGGESTED_BATCH = "10%"
+# The workers of a batch share the controller, so each but the first makes the batch longer.
+SHARING_SECONDS = 2
 
 
 @dataclass(frozen=True)
@@ -34,14 +36,17 @@ def describe_duration(order: RollOrder, machines: Mapping[str, Machine], pace: P
     if not order.hosts:
         return []
     others = sum(machines[name].roles != (WORKER,) for name in order.single)
-    batches = len(order.serial) - others
+    workers, batches = len(order.hosts) - others, len(order.serial) - others
 
     def total(worker_batches: int) -> str:
-        return _rounded(others * pace.other + worker_batches * pace.worker)
+        sharing = (workers - worker_batches) * SHARING_SECONDS
+        return _rounded(others * pace.other + worker_batches * pace.worker + sharing)
 
     terms = [f"{counted(others, 'machine')} at {pace.other:g} s"] if others else []
     if batches:
         terms.append(f"{batches} worker {'batch' if batches == 1 else 'batches'} at {pace.worker:g} s")
+    if workers > batches:
+        terms.append(f"{SHARING_SECONDS} s for each further worker of a batch")
     lines = [f"Estimated duration: {total(batches)}, excluding drains and downloads ({', '.join(terms)})."]
     if len(order.workers) >= LARGE_CLUSTER and not order.pools.has_batch_sizes:
         options = dict.fromkeys(order.workers, HostRollOptions(SUGGESTED_BATCH))

@@ -169,10 +169,10 @@ def test_a_large_cluster_gets_a_batch_size_unless_it_has_one() -> None:
     assert roll(found).lines[-2:] == [
         "Estimated duration: 1 h 48 min, excluding drains and downloads "
         "(5 machines at 90 s, 100 worker batches at 60 s).",
-        "If the cluster can spare 10 workers at a time, the estimate falls to 18 min: -e roll_batch=10%",
+        "If the cluster can spare 10 workers at a time, the estimate falls to 21 min: -e roll_batch=10%",
     ]
     batched = roll(found, pools=Pools(options=dict.fromkeys(found.roles, HostRollOptions("10%"))))
-    assert str(batched.lines[-1]).startswith("Estimated duration: 18 min")
+    assert str(batched.lines[-1]).startswith("Estimated duration: 21 min")
     assert "roll_batch" not in roll(large_cluster(19)).text()
 
 
