@@ -38,7 +38,8 @@ def test_no_further_worker_is_rebooted_while_daemon_set_pods_are_missing(tmp_pat
 def test_an_interrupted_drain_in_haproxy_is_undone_before_the_safety_check(tmp_path: Path) -> None:
     plays = powered(tmp_path)
     in_service = plays.answers["lb_backend"]["*"]
-    plays.answers["lb_backend"]["lb2"] = in_service | {"servers": {"cp1": {"up": False, "admin": "drain"}}}
+    servers = in_service["servers"] | {"cp1": {"up": False, "admin": "drain"}}
+    plays.answers["lb_backend"]["lb2"] = in_service | {"servers": servers}
     plays.answers["etcd_gate"] = {"*": REFUSED}
     assert plays.play("reboot", "-e", "nodes=cp1") != 0
     assert story(plays, "etcd_gate", "kube_drain", "lb_backend") == ["ready cp1", "take_down cp1"], plays.output
