@@ -15,7 +15,7 @@ argument_specs:
     examples: ansible-playbook quorum.kubeadm.upgrade_etcd -i INVENTORY -e kube_version=VERSION
     unused_options:
       [roll_pools, roll_batch, roll_batches, drain_policy, drain_seconds, drain_wait_seconds, drain_unmanaged, addon_gate_seconds,
-       addon_gates_skip]
+       addon_gates_skip, daemon_set_seconds]
     options:
       kube_version:
         description: Target Kubernetes version. Required unless the inventory sets it.
