@@ -22,8 +22,9 @@ PLACE = "/srv/debian"
 CONTENT = {"bookworm": ("base-files",), "trixie": ("?essential", "?priority(required)", "apt", *nodeimage.PACKAGES)}
 INDEX = "main/binary-amd64/Packages"
 # A node shares the host's kernel, so the upgrade must not bring back the settings that the node image has removed.
+# It also shares the disk, where dpkg's thousands of syncs would delay the etcd members of the other nodes.
 PREPARE = """
-echo 'path-exclude=/usr/lib/sysctl.d/*' >/etc/dpkg/dpkg.cfg.d/lab-sysctl
+(echo 'path-exclude=/usr/lib/sysctl.d/*'; echo force-unsafe-io) >/etc/dpkg/dpkg.cfg.d/lab-upgrade
 grep -rlsE 'https?://' /etc/apt/sources.list /etc/apt/sources.list.d | xargs -r rm
 """
 
