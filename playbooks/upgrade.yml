@@ -62,7 +62,7 @@
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
   tasks:
     - name: Software | Copy the software
-      ansible.builtin.include_tasks: tasks/upgrade/stage.yml
+      ansible.builtin.import_tasks: tasks/upgrade/stage.yml
 
 - name: Software | Copy the release to the workers
   hosts: "{{ groups['kube_upgrade_worker'] | default([]) }}"
@@ -75,7 +75,7 @@
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
   tasks:
     - name: Software | Copy the software
-      ansible.builtin.include_tasks: tasks/upgrade/stage.yml
+      ansible.builtin.import_tasks: tasks/upgrade/stage.yml
 
 - name: Snapshot | Take an etcd snapshot before the first change
   hosts: "{{ groups['kube_upgrade_snapshot'] | default([]) }}"
@@ -151,4 +151,4 @@
       register: __upgrade_after
 
     - name: End | Complete the record
-      ansible.builtin.include_tasks: tasks/roll/end.yml
+      ansible.builtin.import_tasks: tasks/roll/end.yml

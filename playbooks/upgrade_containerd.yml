@@ -88,4 +88,4 @@
       register: __upgrade_after
 
     - name: End | Complete the record
-      ansible.builtin.include_tasks: tasks/roll/end.yml
+      ansible.builtin.import_tasks: tasks/roll/end.yml

@@ -38,7 +38,10 @@ def included_files(path: Path, text: str) -> Iterator[Path]:
     """Yield the playbooks and task files that this file may load. A template in a name matches any text."""
     text = text.replace("{{ __preparation }}", "site/prepare_*")
     for name in re.findall(r'(?m)(?:import_playbook|_tasks|file): "?(.*\.yml)"?$', text):
-        if not re.fullmatch(r"\.\./\{\{ \w+ \}\}\.yml|/.*", name):
+        if re.fullmatch(r"\{\{ __service_\w+ \}\}\.yml", name):
+            # The file lists the steps that it includes.
+            yield from (path.with_name(f"{step}.yml") for step in re.findall(r"(?m)^ +- (\w+)(?: #.*)?$", text))
+        elif not re.fullmatch(r"\.\./\{\{ \w+ \}\}\.yml|/.*", name):
             yield from (file.resolve() for file in path.parent.glob(wildcards(name)))
     # A variable such as roll_change names a task file without its suffix.
     for name in re.findall(r'(?m)^ +\w+: "?(\w+/[\w{}. ]+)"?$', text):

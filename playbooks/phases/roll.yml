@@ -19,4 +19,4 @@
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Roll | Process the machine
-      ansible.builtin.include_tasks: ../tasks/{{ roll_wrapper | default('roll/machine') }}.yml
+      ansible.builtin.import_tasks: ../tasks/{{ roll_wrapper | default('roll/machine') }}.yml

@@ -11,9 +11,6 @@
     # The kube_control_plane role prepares etcd for a restart if its manifest changes.
     service_stops: "{{ ['pods', 'kubelet', 'api_server'] if __inputs.changes else ['pods', 'api_server'] }}"
     service_version: "{{ kube_version | quorum.kubeadm.as_version }}"
-    service_before_drain: roll/record_check
-    service_after_drain: roll/record_drain
-    service_before_uncordon: roll/record_stable
     kube_bundle_os_family: "{{ __kube_preflight_node.node.os.family }}"
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
     kubelet_os_family: "{{ __kube_preflight_node.node.os.family }}"

@@ -30,7 +30,7 @@ def test_drain_options_come_from_the_variables_that_messages_name() -> None:
         for call in drain_calls(yaml.safe_load(text))
         if call.get("state") not in ("cordoned", "uncordoned")
     ]
-    assert {name for name, _call in calls} == {"inspect/drains.yml", "service/leave.yml"}
+    assert {name for name, _call in calls} == {"inspect/drains.yml", "service/drain.yml"}
     for name, call in calls:
         assert call.get("variable_prefix") == "drain_", name
         for option, variable in VARIABLES.items():

@@ -156,11 +156,17 @@ def test_names_that_a_role_makes_carry_its_prefix(role: str) -> None:
         made |= set(load(path) or {}) if path.stem.islower() else set()
     for path in task_files(role):
         for task in tasks(path):
-            made |= set(task.get("vars") or {})
+            made |= set(task.get("vars") or {}) - set(inputs_of_included_role(task))
             made |= {name for name in (task.get("register"), loop_variable(task)) if name}
     prefix = SHARED_DEFAULTS if role == SHARED else role
     foreign = {name for name in made if not name.startswith((f"{prefix}_", f"__{prefix}_"))}
     assert not foreign, f"{role}: names without the role's prefix"
+
+
+def inputs_of_included_role(task: dict[str, Any]) -> dict[str, Any]:
+    """The options of the entry point that the task includes, if it includes one."""
+    call = task.get("ansible.builtin.include_role")
+    return specs(call["name"].rpartition(".")[2])[call["tasks_from"]].get("options", {}) if call else {}
 
 
 def loop_variable(task: dict[str, Any]) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS, REPAIRS
@@ -20,6 +21,7 @@ def imported_files(path: Path) -> list[str]:
             names += imported_files(playbook)
     for task in tasks(path):
         if name := task.get("ansible.builtin.import_tasks"):
+            name = re.sub(r"\{\{ \w+ \| default\('(.*)'\) \}\}", r"\1", name)
             names += [Path(name).name, *imported_files((path.parent / name).resolve())]
     return names
 

@@ -107,7 +107,8 @@ def test_every_result_that_python_reads_is_registered() -> None:
     }
     assert registers.PREFLIGHT_FACTS in read
     # stage_check reads this loop variable from the results of a loop.
-    assert read - registered == {"__monitor"}
+    assert read - registered == {"__monitor", registers.TIME_RESULTS}
+    assert f"{registers.TIME_RESULTS}: true" in (ROOT / "playbooks/tasks/roll/node.yml").read_text()
 
 
 def test_only_one_file_names_registers() -> None:

@@ -125,6 +125,9 @@ def test_the_upgrade_is_recorded(site: Site, upgraded: tuple[Run, Watched, Witne
     # The etcd leader is upgraded last, and another member takes the snapshot.
     assert document["snapshot"].partition(":")[0] in finished[:2]
     assert sorted(finished[3:]) == ["w1", "w2"]
+    steps = {node: [step["step"] for step in document["steps"] if step["node"] == node] for node in finished}
+    assert steps["w1"] == ["drained", "kubeadm upgrade", "kubelet, settled", "finished"]
+    assert steps[finished[2]] == ["drained", "gate", "out of HAProxy", "static pods", *steps["w1"][1:]]
     assert document["after"]["cp1"]["kube-apiserver"].endswith(f":v{KUBE_VERSION}")
     assert document["availability"]["longest_gap"] >= 0
     assert "## Steps" in records[-1].with_suffix(".md").read_text(encoding="utf-8")

@@ -12,7 +12,7 @@ from pathlib import Path
 import yaml
 
 PLAYBOOKS = Path(__file__).parents[2] / "playbooks"
-SERVICE = {PLAYBOOKS / "tasks/service/leave.yml", PLAYBOOKS / "tasks/service/return.yml"}
+SERVICE = {PLAYBOOKS / "tasks/service/leave_steps.yml", PLAYBOOKS / "tasks/service/return_steps.yml"}
 # This play chooses its task file with a variable.
 ROLL = PLAYBOOKS / "phases/roll.yml"
 

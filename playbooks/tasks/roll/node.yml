@@ -3,22 +3,20 @@
 # unfinished nodes.
 - name: roll | node | Process the node
   ignore_unreachable: true
+  vars:
+    __time_results: true # each result gets its time, so one task can record all steps
   block:
-    - name: roll | node | Record the start
-      quorum.kubeadm.step:
-        name: upgrade_record
-        args: {event: node, path: "{{ __upgrade_record.path }}", node: "{{ inventory_hostname }}"}
-
     - name: roll | node | Change the node while it is out of service
       ansible.builtin.import_tasks: machine.yml
 
-    - name: roll | node | Record that the node is finished
+    - name: roll | node | Record the steps, and that the node is finished
       quorum.kubeadm.step:
         name: upgrade_record
         args:
           event: step
           path: "{{ __upgrade_record.path }}"
           node: "{{ inventory_hostname }}"
+          since: "{{ __service.planned_at }}"
           step: finished
           summary: back in service
           results: ["{{ __service_uncordon }}"]
@@ -30,6 +28,7 @@
           event: failed
           path: "{{ __upgrade_record.path }}"
           node: "{{ inventory_hostname }}"
+          since: "{{ __service.planned_at | default(omit) }}"
           step: "{{ ansible_failed_result.failed_task | default(ansible_failed_task.name) | default('a task') }}"
           # If the host became unreachable in an included task, Ansible provides no result here.
           results: >-

@@ -89,6 +89,8 @@
     __results:
       - "{{ __service_step | default({}) }}"
       - "{{ __kube_control_plane_gate | default({}) }}"
+      - "{{ __etcd_moved | default({}) }}"
+      - "{{ __etcd_gate | default({}) }}"
       - "{{ __service_drain | default({}) }}"
       - "{{ __kube_lb_drain | default({}) }}"
       - "{{ __kube_lb_restore | default({}) }}"

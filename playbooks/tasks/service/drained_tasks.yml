@@ -1,5 +1,5 @@
 ---
-# Runs the user's task files while the machine is out of service. Part of leave.yml, whose rescue handles a failure.
+# Runs the user's task files while the machine is out of service. Part of leave_steps.yml, whose rescue handles a failure.
 - name: service | drained_tasks | Run roll_drained_tasks
   block:
     - name: service | drained_tasks | Include the task file
@@ -7,6 +7,7 @@
       loop: "{{ __roll_options.drained_tasks }}"
       loop_control:
         loop_var: __roll_task_file
+        extended: true # as in leave_steps.yml
   rescue:
     # A failure also stops the tasks on the other machines of the batch. The result tells abort.yml to keep each of them out.
     - name: service | drained_tasks | Stop because a task failed
@@ -21,11 +22,17 @@
           next: ["Fix the problem, then ", {rerun: {}}, ". It repeats these tasks on {{ inventory_hostname }}"]
       register: __service_change
 
-# HAProxy sends it requests only if it is ready.
-- name: service | drained_tasks | Let the safety check count this API server, as it did before
-  ansible.builtin.include_tasks: undo_drain.yml
-  when: __service.drain_on is truthy
-
 # The tasks may have taken an hour, started keepalived, or restarted HAProxy, which forgets a drain.
 - name: service | drained_tasks | Repeat the safety check, and withdraw the machine again
-  ansible.builtin.include_tasks: withdraw.yml
+  ansible.builtin.include_tasks: "{{ __service_repeated_step }}.yml"
+  loop: "{{ __service_repeated_order | select('in', __service.steps + ['safety_checks']) }}"
+  loop_control:
+    loop_var: __service_repeated_step
+    extended: true # as in leave_steps.yml
+  vars:
+    __service_repeated_order:
+      - undo_drain # so that the check counts this API server, as it did before. HAProxy sends it requests only if it is ready
+      - safety_checks
+      - drain_api_server
+      - release_etcd
+      - release_vip

@@ -7,6 +7,7 @@
       loop: "{{ __roll_options[__roll_stage] }}"
       loop_control:
         loop_var: __roll_task_file
+        extended: true # as in leave_steps.yml
   rescue:
     # abort.yml does this after roll_before_tasks.
     - name: service | task_files | Expire the silence, because the machine is in service

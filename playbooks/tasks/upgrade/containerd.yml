@@ -17,13 +17,3 @@
   ansible.builtin.systemd_service:
     name: containerd.service
     state: restarted
-
-- name: upgrade | containerd | Record the container runtime
-  quorum.kubeadm.step:
-    name: upgrade_record
-    args:
-      event: step
-      path: "{{ __upgrade_record.path }}"
-      node: "{{ inventory_hostname }}"
-      step: container runtime
-      results: ["{{ __upgrade_runtime }}"]

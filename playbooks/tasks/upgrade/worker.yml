@@ -14,4 +14,6 @@
     rolespec_validate: false
 
 - name: upgrade | worker | Install kubelet and kubectl
-  ansible.builtin.include_tasks: kubelet.yml
+  ansible.builtin.import_tasks: kubelet.yml
+  vars:
+    kube_bundle_programs: [kubelet, kubectl]

@@ -67,9 +67,6 @@ class Maintenance:
         }
         return [step for step, applies in steps.items() if applies]
 
-    def as_dict(self) -> dict[str, object]:
-        return {**vars(self), "has_checks": self.has_checks}
-
 
 def plan_maintenance(
     layout: ClusterLayout | Topology, host: str, stops: Collection[str], balancers: Sequence[str]

@@ -3,12 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The record of an upgrade: what was planned, what was done when, and the result. Pure.
 
-Each event is stored as one line, so the record of an interrupted run is complete up to the interruption.
+Each event is stored as one line, so the record of an interrupted run has every node that it finished.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from operator import itemgetter
 from typing import Any
 
 from ..common.times import format_time
@@ -53,6 +54,29 @@ def running(after: Mapping[str, Any]) -> dict[str, dict[str, str]]:
         node: {"kubelet": str(facts.get("kubelet_version") or ""), **(facts.get("manifests") or {})}
         for node, facts in after.items()
     }
+
+
+def node_events(node: str, since: float, results: Iterable[tuple[str, Mapping[str, Any]]]) -> list[dict[str, Any]]:
+    """The start of a node, and the steps that it has completed. `results` pairs each step with its task's result.
+
+    A result from before `since` belongs to an earlier playbook of the same run.
+    """
+    steps = [
+        {"event": "step", "at": result["finished_at"], "node": node, "step": step, "summary": _summary(step, result)}
+        for step, result in results
+        if result.get("finished_at", 0) >= since and not result.get("failed") and not result.get("unreachable")
+    ]
+    return [{"event": "node", "at": since, "node": node}, *sorted(steps, key=itemgetter("at"))]
+
+
+def _summary(step: str, result: Mapping[str, Any]) -> str:
+    if step == "drained":
+        return f"{len(result.get('evicted', []))} pods evicted"
+    if step == "static pods":
+        return f"{'; '.join(result.get('steps', []))} {result.get('seconds') or ''}".strip()
+    if step == "kubelet, settled":
+        return f"{result.get('seconds', 0)} s until stable"
+    return str(result.get("arithmetic", ""))
 
 
 def _steps(events: Sequence[Event], started: float) -> list[dict[str, Any]]:

@@ -90,6 +90,19 @@ MACHINE_STATE = "__machine"
 BALANCER_STATE = "__kube_lb_seen"
 ROLL_OPTIONS = "__roll_options"
 ROLL_PENDING = "__roll_pending"
+# A task variable, not a result: modules then return `finished_at`.
+TIME_RESULTS = "__time_results"
+# The steps of one node in the upgrade record.
+NODE_STEPS = {
+    "__kube_control_plane_gate": "gate",
+    "__service_drain": "drained",
+    "__kube_lb_drain": "out of HAProxy",
+    "__kube_control_plane_pods": "static pods",
+    "__kube_control_plane_upgrade": "kubeadm upgrade",
+    "__kube_worker_upgrade": "kubeadm upgrade",
+    "__upgrade_runtime": "container runtime",
+    "__kubelet_settled": "kubelet, settled",
+}
 FACTS_AFTER_UPGRADE = "__upgrade_after"
 ENDPOINT_STATE = "__endpoint_host"
 CA_ROTATION_STATE = "__rotation_host"

@@ -15,6 +15,8 @@ Options:
     plan: The plan from `upgrade_plan`, for `started`.
     findings: The findings from `upgrade_plan`, for `started`.
     node: The node, for `node`, `step` and `failed`.
+    since: When the work on the node began, for `step` and `failed`. Its start and its earlier steps are then recorded
+        too, from the results that its tasks have registered.
     step: The step, for `step` and `failed`.
     summary: The result of the step in a few words.
     results: The registered results of the step's tasks.
@@ -42,7 +44,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Kubea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import record as upgrade_record
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import FACTS_AFTER_UPGRADE
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import FACTS_AFTER_UPGRADE, NODE_STEPS
 
 SPEC: dict[str, Any] = {
     "event": {"type": "str", "choices": ["started", "node", "step", "failed", "done"], "required": True},
@@ -51,6 +53,7 @@ SPEC: dict[str, Any] = {
     "plan": {"type": "dict", "default": {}},
     "findings": {"type": "list", "elements": "dict", "default": []},
     "node": {"type": "str", "default": ""},
+    "since": {"type": "float"},
     "step": {"type": "str", "default": ""},
     "summary": {"type": "str", "default": ""},
     "results": {"type": "list", "elements": "dict", "default": []},
@@ -114,6 +117,13 @@ def problem_of(results: list[Mapping[str, Any]]) -> str:
     return ""
 
 
+def earlier_events(node: str, since: float | None, task_vars: Mapping[str, Any]) -> list[dict[str, Any]]:
+    if since is None:
+        return []
+    results = [(step, plain(task_vars[register])) for register, step in NODE_STEPS.items() if register in task_vars]
+    return upgrade_record.node_events(node, since, results)
+
+
 def final_facts(nodes: list[str], hostvars: Mapping[str, Any]) -> dict[str, Any]:
     """The `kubernetes` facts that each node registered after the upgrade."""
     return {name: plain(hostvars[name][FACTS_AFTER_UPGRADE]["node"]["kubernetes"]) for name in nodes}
@@ -141,6 +151,8 @@ class Step(PlanAction):
             # This is not recorded as a step. The rescue that follows records the failure.
             return result | {"failed": True, "msg": f"{options['node']}: {options['step']}: {problem}"}
         try:
+            for earlier in earlier_events(options["node"], options["since"], task_vars):
+                append_event(path, earlier)
             if event in ("failed", "done"):
                 options["left"] = upgrade_record.left(read_events(path))
                 options["problem"] = problem or options["summary"]

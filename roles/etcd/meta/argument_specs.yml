@@ -148,7 +148,7 @@ argument_specs:
         the service already runs with the current configuration. Run it on one host at a time, with the leader last.
     options:
       etcd_member_urls: *urls
-      etcd_allow_downtime:
+      etcd_allow_downtime: &downtime
         description: Allow etcd to be unavailable during a restart (clusters of one or two members only).
         type: bool
         default: false
@@ -158,6 +158,29 @@ argument_specs:
         type: list
         elements: str
         default: []
+  prepare_stop:
+    short_description: (Internal) Prepare etcd to lose a member
+    description: Transfers leadership, and fails unless it is then safe to stop the member. It also serves stacked members.
+    options:
+      etcd_member_urls: *urls
+      etcd_allow_downtime: *downtime
+      etcd_wait_seconds: *wait
+      etcd_stop_member:
+        description: Name of the member.
+        type: str
+        default: "{{ inventory_hostname }}"
+      etcd_stop_from:
+        description: Host that connects to etcd, if it is not this one.
+        type: str
+        default: ""
+      etcd_stop_has_peers:
+        description: Whether there is another member to take over leadership.
+        type: bool
+        default: "{{ etcd_member_urls | quorum.kubeadm.as_list | length > 1 }}"
+      etcd_stop_enforced:
+        description: If false, leadership stays, and the result of the check is only shown.
+        type: bool
+        default: true
   renewal_check:
     short_description: (Internal) Check which certificates of this machine must be renewed
     description: Changes nothing. The result is in C(__etcd_renewal), for the step C(renewal_plan).

@@ -8,25 +8,12 @@
 - name: restart | Restart after a safety check
   when: __etcd_stale_units | length > 0
   block:
-    - name: restart | Transfer leadership to another member
-      quorum.kubeadm.etcd_maintenance:
-        action: move_leader
-        away_from: "{{ inventory_hostname }}"
-        endpoints: "{{ etcd_member_urls }}"
-      register: __etcd_moved
-      when: etcd_member_urls | quorum.kubeadm.as_list | length > 1
+    - name: restart | Prepare etcd to lose the member
+      ansible.builtin.import_tasks: prepare_stop.yml
 
-    - name: restart | Check that a restart is safe
-      quorum.kubeadm.etcd_gate:
-        action: restart
-        name: "{{ inventory_hostname }}"
-        endpoints: "{{ etcd_member_urls }}"
-        allow_downtime: "{{ etcd_allow_downtime }}"
-        wait_seconds: "{{ 0 if ansible_check_mode else etcd_wait_seconds }}"
-      register: __etcd_gate
-      # In check mode leadership was not transferred, so the safety check refuses.
-      failed_when: __etcd_gate is failed and not (ansible_check_mode and __etcd_moved is changed)
-      # The handler restarts the member.
+    - name: restart | Request the restart
+      ansible.builtin.debug:
+        msg: etcd restarts, because it runs with an outdated configuration.
       changed_when: true
       notify: Restart etcd
 

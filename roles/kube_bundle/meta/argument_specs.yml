@@ -146,4 +146,4 @@ argument_specs:
         type: list
         elements: str
         required: true
-        choices: [kubeadm, kubelet, kubectl]
+        choices: [kubeadm, kubelet, kubectl, etcdctl, etcdutl]

@@ -4,8 +4,12 @@
     source: "{{ kube_bundle_dir }}"
     kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
     roles: "{{ kube_bundle_roles }}"
-    only: "{{ kube_bundle_programs }}"
-  when: kube_source == 'bundle' or not kube_source_packages | bool
+    only: "{{ __kube_bundle_plain_programs }}"
+  when: __kube_bundle_plain_programs is truthy
+
+- name: install_programs | Stop here unless there are packages
+  ansible.builtin.meta: end_role
+  when: __kube_bundle_packaged_programs is falsy
 
 - name: install_programs | Install the packages
   quorum.kubeadm.release_packages:
@@ -14,9 +18,8 @@
     key: "{{ kube_source_key }}"
     key_urls: "{{ __kube_bundle_repository.key_urls }}"
     fingerprint: "{{ kube_source_key_fingerprint }}"
-    packages: "{{ kube_bundle_programs }}"
+    packages: "{{ __kube_bundle_packaged_programs }}"
     version: "{{ kube_version | quorum.kubeadm.as_version }}"
     ca_pem: "{{ kube_source_ca }}"
     logins: "{{ kube_source_logins | quorum.kubeadm.release_logins }}"
     proxy: "{{ __kube_bundle_proxy }}"
-  when: kube_source != 'bundle' and kube_source_packages | bool

@@ -16,4 +16,8 @@ __kube_bundle_proxy: >-
 # Hosts with only external etcd get kubeadm and etcd as files, and no packages.
 __kube_bundle_takes_packages: >-
   {{ kube_source_packages | bool and kube_bundle_roles | quorum.kubeadm.as_list | intersect(['control_plane', 'worker']) | length > 0 }}
+__kube_bundle_packaged_programs: >-
+  {{ kube_bundle_programs | quorum.kubeadm.as_list | select('in', ['kubeadm', 'kubelet', 'kubectl'])
+     if kube_source != 'bundle' and kube_source_packages | bool else [] }}
+__kube_bundle_plain_programs: "{{ kube_bundle_programs | quorum.kubeadm.as_list | reject('in', __kube_bundle_packaged_programs) }}"
 __kube_bundle_share_unit: quorum-kubeadm-bundle.service

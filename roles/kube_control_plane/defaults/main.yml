@@ -43,6 +43,7 @@ kube_control_plane_resumes: false
 kube_control_plane_first: false
 kube_control_plane_peers: []
 kube_control_plane_balancers: []
+kube_control_plane_backends_up: []
 kube_control_plane_gate_host: "{{ inventory_hostname }}"
 kube_control_plane_gate_seconds: 60
 kube_control_plane_etcd_urls: []

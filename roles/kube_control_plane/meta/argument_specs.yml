@@ -286,6 +286,11 @@ argument_specs:
         type: list
         elements: str
         default: []
+      kube_control_plane_backends_up:
+        description: Number of API servers in service on each load balancer, if the playbook has just read them.
+        type: list
+        elements: int
+        default: []
       kube_control_plane_gate_host:
         description: Host that runs the check. It needs etcd's client certificates. Use another control plane, if there is one.
         type: str

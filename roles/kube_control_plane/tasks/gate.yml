@@ -14,7 +14,8 @@
 - name: gate | Read the backends of every load balancer
   quorum.kubeadm.lb_backend:
     state: queried
-  loop: "{{ kube_control_plane_balancers | quorum.kubeadm.as_list }}"
+  loop: >-
+    {{ [] if kube_control_plane_backends_up | quorum.kubeadm.as_list else kube_control_plane_balancers | quorum.kubeadm.as_list }}
   loop_control:
     loop_var: __kube_control_plane_balancer
   register: __kube_control_plane_balancers_seen
@@ -30,7 +31,8 @@
       {{ [{'name': inventory_hostname}]
          + (__kube_control_plane_peers_seen.results | map(attribute='control_plane', default={}) | select) }}
     backends_up: >-
-      {{ (__kube_control_plane_balancers_seen.results | map(attribute='backends_up', default=0) | min)
+      {{ (kube_control_plane_backends_up | quorum.kubeadm.as_list
+          or __kube_control_plane_balancers_seen.results | map(attribute='backends_up', default=0)) | min
          if kube_control_plane_balancers | quorum.kubeadm.as_list else (kube_control_plane_peers | quorum.kubeadm.as_list | length + 1) }}
     endpoints: "{{ kube_control_plane_etcd_urls }}"
     allow_downtime: "{{ kube_control_plane_allow_downtime }}"

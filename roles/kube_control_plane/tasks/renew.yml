@@ -5,28 +5,20 @@
     kube_control_plane_etcd_host: "{{ kube_control_plane_renew_from }}"
   when: "'files' in kube_control_plane_renew_stages and __kube_control_plane_renewal_plan.carried | length > 0"
 
-- name: renew | Transfer etcd leadership to another member
-  quorum.kubeadm.etcd_maintenance:
-    action: move_leader
-    away_from: "{{ inventory_hostname }}"
-    endpoints: "{{ kube_control_plane_etcd_urls }}"
-  delegate_to: "{{ kube_control_plane_gate_host }}"
-  when: >-
-    __kube_control_plane_renew_touches_etcd and kube_control_plane_renew_gated | bool
-    and kube_control_plane_peers | quorum.kubeadm.as_list | length > 0
-
-- name: renew | Check whether it is safe to restart this host's etcd member
-  quorum.kubeadm.etcd_gate:
-    action: restart
-    name: "{{ inventory_hostname }}"
-    endpoints: "{{ kube_control_plane_etcd_urls }}"
-    allow_downtime: "{{ kube_control_plane_allow_downtime }}"
-    wait_seconds: "{{ kube_control_plane_gate_seconds }}"
-  register: __kube_control_plane_renew_gate
-  delegate_to: "{{ kube_control_plane_gate_host }}"
+- name: renew | Prepare etcd to lose this host's member
+  ansible.builtin.include_role:
+    name: quorum.kubeadm.etcd
+    tasks_from: prepare_stop
+    rolespec_validate: false
+  vars:
+    etcd_stop_from: "{{ kube_control_plane_gate_host }}"
+    etcd_stop_has_peers: "{{ kube_control_plane_peers | quorum.kubeadm.as_list is truthy }}"
+    # If no API server works, there is nothing to protect.
+    etcd_stop_enforced: "{{ kube_control_plane_renew_gated }}"
+    etcd_member_urls: "{{ kube_control_plane_etcd_urls }}"
+    etcd_allow_downtime: "{{ kube_control_plane_allow_downtime }}"
+    etcd_wait_seconds: "{{ kube_control_plane_gate_seconds }}"
   when: __kube_control_plane_renew_touches_etcd
-  # If no API server works, there is nothing to protect, and the result is only shown.
-  failed_when: __kube_control_plane_renew_gate is failed and kube_control_plane_renew_gated | bool
 
 - name: renew | Renew, restart, and compare the served certificates
   quorum.kubeadm.certificate_renewal:

@@ -7,22 +7,17 @@
   register: __kube_control_plane_change
   check_mode: true
 
-- name: restart | Transfer etcd leadership to another member
-  quorum.kubeadm.etcd_maintenance:
-    action: move_leader
-    away_from: "{{ inventory_hostname }}"
-    endpoints: "{{ kube_control_plane_etcd_urls }}"
-  delegate_to: "{{ kube_control_plane_gate_host }}"
-  when: (__kube_control_plane_change.touches_etcd | default(false)) and kube_control_plane_peers | quorum.kubeadm.as_list | length > 0
-
-- name: restart | Check whether it is safe to restart this host's etcd member
-  quorum.kubeadm.etcd_gate:
-    action: restart
-    name: "{{ inventory_hostname }}"
-    endpoints: "{{ kube_control_plane_etcd_urls }}"
-    allow_downtime: "{{ kube_control_plane_allow_downtime }}"
-    wait_seconds: "{{ kube_control_plane_gate_seconds }}"
-  delegate_to: "{{ kube_control_plane_gate_host }}"
+- name: restart | Prepare etcd to lose this host's member
+  ansible.builtin.include_role:
+    name: quorum.kubeadm.etcd
+    tasks_from: prepare_stop
+    rolespec_validate: false
+  vars:
+    etcd_stop_from: "{{ kube_control_plane_gate_host }}"
+    etcd_stop_has_peers: "{{ kube_control_plane_peers | quorum.kubeadm.as_list is truthy }}"
+    etcd_member_urls: "{{ kube_control_plane_etcd_urls }}"
+    etcd_allow_downtime: "{{ kube_control_plane_allow_downtime }}"
+    etcd_wait_seconds: "{{ kube_control_plane_gate_seconds }}"
   when: __kube_control_plane_change.touches_etcd | default(false)
 
 - name: restart | Write the additional static pods and files

@@ -11,3 +11,4 @@
           # The node is already drained. The plan ran these checks before any change.
           skipPhases: [preflight]
     timeout: "{{ kube_worker_timeout }}"
+  register: __kube_worker_upgrade

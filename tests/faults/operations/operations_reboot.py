@@ -26,7 +26,7 @@ from tests.faults.support.steps import Passed, StepAction, problem_of
 REBOOT = "playbooks/reboot.yml"
 QUICKLY = (*GENTLY, "-e", "reboot_stable_seconds=3", "-e", "roll_batch=50%")
 # The run is killed while the third machine is down.
-HALFWAY = Point("during a reboot", r"TASK \[service \| return \| Wait until the machine is back", 3, nth=3)
+HALFWAY = Point("during a reboot", r"TASK \[service \| await_machine \| Wait until the machine is back", 3, nth=3)
 # Ten probes a second, each with a TLS handshake, overload a seven-node lab on two cores.
 GAP_SECONDS, RATE = 1.0, 3.0
 BOOTS = "/var/lib/lab-boots"

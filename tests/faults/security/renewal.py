@@ -52,7 +52,7 @@ SHORT = {
 }  # fmt: skip
 KILLED = (
     Point("the first control plane's static pods are stopped", r"TASK .*renew \| Renew, restart", 6),
-    Point("the second control plane has left HAProxy", r"TASK .*renew \| Transfer etcd leadership", 0.2, 2),
+    Point("the second control plane has left HAProxy", r"TASK .*prepare_stop \| Transfer etcd leadership", 0.2, 2),
 )
 
 

@@ -38,22 +38,24 @@ REST = 180.0
 # run. A node that was interrupted while settling is only returned to service. The stopped upgrade reuses the second
 # half of the points.
 SETTLE, PODS = r"TASK .*settle \| Restart the kubelet", r"TASK .*restart \| Start the static pods"
-DRAIN = r"TASK .*service \| leave \| Cordon and drain"
+DRAIN = r"TASK .*service \| drain \| Cordon and drain"
 POINTS = (
     Point("images are imported", r"TASK .*images \| Import", 2),
     Point("the snapshot is taken", r"TASK .*snapshot \| Take", 0.5),
     Point("the first control plane is drained", DRAIN, 0.3),
     Point(
         "the first control plane has left HAProxy",
-        r"TASK .*upgrade \| control_plane \| Record that the node is out",
+        r"TASK .*roll \| machine \| Change the machine",
         0.1,
     ),
     Point("its static pods are stopped", PODS, 2.5),
     Point("its static pods start", PODS, 8),
     Point("kubeadm upgrade apply runs", r"TASK .*upgrade \| Run kubeadm upgrade apply", 2),
-    Point("its kubelet is brought", r"TASK .*upgrade \| kubelet \| Record", 1.5),
+    Point("its kubelet is brought", r"TASK .*install_programs \| Install from the bundle", 1.5, 2),
     Point("it settles", SETTLE, 6),
-    Point("it is about to come back into HAProxy", r"TASK .*service \| return \| Re-enable the API server", 0.2),
+    Point(
+        "it is about to come back into HAProxy", r"TASK .*service \| enable_api_server \| Re-enable the API server", 0.2
+    ),
     Point("the second control plane's static pods are stopped", PODS, 3),
 )
 LAST_CONTROL_PLANE = Point("the last control plane's static pods start", PODS, 7, 2)

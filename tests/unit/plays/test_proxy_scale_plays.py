@@ -37,16 +37,16 @@ def cluster_of(folder: Path, hosts: int) -> Rehearsal:
 
 
 def turns(calls: list[Call]) -> dict[str, list[Call]]:
-    """The calls to any host or the API between the record's first and last entry for each node."""
+    """The calls to any host or the API for each node, which end with its entry in the record."""
     found: dict[str, list[Call]] = {}
     current: list[Call] = []
     for call in calls:
         if call.module != "upgrade_record":
             current.append(call)
-        elif call.arguments["event"] == "node":
-            current = []
-        elif call.arguments.get("step") == "finished":
-            found[call.host] = list(current)
+            continue
+        if call.arguments.get("step") == "finished":
+            found[call.host] = current
+        current = []
     return found
 
 

@@ -52,3 +52,30 @@ def test_a_control_plane_is_not_removed_if_the_others_fail_during_its_drain(make
     assert plays.play("remove_node", "-e", "nodes=cp3 remove_confirm_no_tolerance=true remove_confirm_even=true") != 0
     assert "It is not safe to remove cp3 now" in plays.output
     assert plays.order() == ["kube_drain cp3"]
+
+
+def test_the_first_check_reads_haproxy_again_only_if_a_drain_was_undone(tmp_path: Path) -> None:
+    plays = powered(tmp_path)
+    in_service = plays.answers["lb_backend"]["*"]
+    plays.answers["etcd_gate"] = {"*": REFUSED}
+    plays.answers["lb_backend"]["lb2"] = [in_service, in_service | {"backends_up": 1}, in_service]
+    assert plays.play("reboot", "-e", "nodes=cp1") != 0
+    assert plays.of("etcd_gate")[0].arguments["backends_up"] == 1, plays.output
+
+    drained = {"backends_up": 2, "servers": in_service["servers"] | {"cp1": {"up": False, "admin": "drain"}}}
+    plays.answers["lb_backend"]["lb2"] = [*[in_service] * 3, in_service | drained, in_service]
+    (plays.folder / "count_lb_backend_lb2").write_text("2")
+    assert plays.play("reboot", "-e", "nodes=cp1") != 0
+    assert plays.of("etcd_gate")[0].arguments["backends_up"] == in_service["backends_up"], plays.output
+
+
+def test_hosts_of_one_batch_keep_the_order_of_their_own_steps(tmp_path: Path) -> None:
+    """Ansible merges the includes that hosts share, in the order in which it first sees them."""
+    plays = powered(tmp_path)
+    plays.forks = 1
+    hook = tmp_path / "hook.yml"
+    hook.write_text("- quorum.kubeadm.machine_step: {step: hook}\n")
+    (tmp_path / "hooks.yml").write_text(f"all: {{hosts: {{w2: {{roll_before_tasks: {hook}}}}}}}\n")
+    assert plays.play("reboot", "-i", str(tmp_path / "hooks.yml"), "-e", "nodes=w1,w2 roll_batch=2") == 0, plays.output
+    steps = [step for step in story(plays, "machine_step", "kube_drain") if step.endswith(" w2")]
+    assert steps[:5] == ["queued w2", "hook w2", "started w2", "drained w2", "reboot w2"], plays.output

@@ -69,7 +69,7 @@ def test_the_snapshot_comes_first_and_the_leader_of_etcd_last(plays: Rehearsal, 
     assert not plays.of("etcd_snapshot") + plays.of("upgrade_record")
     plays.play("upgrade", *words)
     assert [call.host for call in plays.of("etcd_snapshot")] == ["cp2"], plays.output
-    begun = [call for call in plays.of("upgrade_record") if call.arguments["event"] == "node"]
+    begun = [call for call in plays.of("upgrade_record") if "since" in call.arguments]
     assert begun[0].host == "cp2", plays.output
     assert {call.arguments["path"] for call in begun} == {str(tmp_path / "record")}
 

@@ -38,11 +38,13 @@ def action_without_ansible(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ActionBase, "validate_argument_spec", validated)
 
 
-def note(path: str, event: str, *, check: bool = False, **given: Any) -> dict[str, Any]:
+def note(
+    path: str, event: str, *, check: bool = False, registered: dict[str, Any] | None = None, **given: Any
+) -> dict[str, Any]:
     action = object.__new__(subject.Step)
     arguments = {"event": event, "path": path, **given}
     action._task = SimpleNamespace(action="quorum.kubeadm.upgrade_record", args=arguments, check_mode=check)
-    result: dict[str, Any] = action.run()
+    result: dict[str, Any] = action.run(None, registered)
     return result
 
 
@@ -164,3 +166,37 @@ def test_a_record_that_cannot_be_written_stops_the_run(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     with pytest.raises(AnsibleActionFail, match="Cannot write the record"):
         note(str(tmp_path / "file" / "now"), "started", plan=PLAN)
+
+
+REGISTERED = {
+    "__kube_control_plane_gate": {"finished_at": 130.0, "arithmetic": "2 of 3 voters remain"},
+    "__service_drain": {"finished_at": 120.0, "evicted": ["default/a", "default/b"]},
+    "__kube_control_plane_pods": {"finished_at": 170.5, "steps": ["stop etcd", "start etcd"]},
+    "__kube_worker_upgrade": {"skipped": True},
+    # An earlier playbook of the same run has registered this.
+    "__upgrade_runtime": {"finished_at": 99.0},
+}
+
+
+def test_one_task_records_all_steps_of_a_node_with_their_own_durations(path: str) -> None:
+    note(path, "started", cluster="prod", plan=PLAN)
+    settled = {"__kubelet_settled": {"finished_at": 190.5, "seconds": 16}}
+    note(path, "step", node="cp1", since=100.0, step="finished", registered=REGISTERED | settled)
+    note(path, "done")
+    *steps, last = document(path)["steps"]
+    assert [(step["step"], step["seconds"], step["summary"]) for step in steps] == [
+        ("drained", 20.0, "2 pods evicted"),
+        ("gate", 10.0, "2 of 3 voters remain"),
+        ("static pods", 40.5, "stop etcd; start etcd"),
+        ("kubelet, settled", 20.0, "16 s until stable"),
+    ]
+    assert (last["step"], document(path)["left"]) == ("finished", ["cp2", "w1"])
+
+
+def test_a_failed_node_keeps_the_steps_that_it_completed(path: str) -> None:
+    note(path, "started", cluster="prod", plan=PLAN)
+    failure = {"finished_at": 180.0, "failed": True, "msg": "kubeadm has failed"}
+    registered = REGISTERED | {"__kube_control_plane_upgrade": failure}
+    assert note(path, "failed", node="cp1", since=100.0, results=[failure], registered=registered)["failed"]
+    assert [step["step"] for step in document(path)["steps"]] == ["drained", "gate", "static pods"]
+    assert document(path)["left"] == ["cp1", "cp2", "w1"]

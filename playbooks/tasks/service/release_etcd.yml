@@ -1,0 +1,12 @@
+---
+- name: service | release_etcd | Prepare etcd to lose the member
+  ansible.builtin.include_role:
+    name: quorum.kubeadm.etcd
+    tasks_from: prepare_stop
+    rolespec_validate: false
+  vars:
+    etcd_stop_member: "{{ service_etcd_member | default(inventory_hostname) }}"
+    etcd_stop_has_peers: true
+    etcd_member_urls: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
+    etcd_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
+    etcd_wait_seconds: 60
