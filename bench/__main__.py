@@ -21,6 +21,7 @@ from bench import (
     pods,
     report,
     reruns,
+    rolling,
     scale,
     site,
     sources,
@@ -35,8 +36,8 @@ from lab.settings import CHECKOUT, Settings, load, topology
 from lab.shell import say
 
 PARTS = (*report.SECTIONS, "report")
-# These measure the user's running lab, and leave it running.
-ON_RUNNING_LAB = ("reruns", "pod-startup")
+# These start no lab. They measure the user's running one and leave it running, or simulate a cluster.
+WITHOUT_OWN_LAB = ("reruns", "rolling", "pod-startup")
 SCENARIOS = {"faults": faults.SCENARIOS, "operations": operations.SCENARIOS, "cilium": cilium.SCENARIOS}
 SCENARIO_NAMES = [scenario.name for scenarios in SCENARIOS.values() for scenario in scenarios]
 
@@ -57,7 +58,7 @@ def parser() -> argparse.ArgumentParser:
         choices=SCENARIO_NAMES,
         help="only this fault or operation; can be repeated",
     )
-    top.add_argument("--old", type=Path, help="reruns: the older checkout to compare with")
+    top.add_argument("--old", type=Path, help="reruns, rolling: the older checkout to compare with")
     top.add_argument("--inventory", type=Path, default=CHECKOUT / "inventories/lab", help="reruns: a running cluster")
     top.add_argument("--here", action="store_true", help="faults, operations, failover, vrrp: reuse the cluster")
     top.add_argument("--keep", action="store_true", help="keep the lab running at the end")
@@ -89,11 +90,11 @@ def measure_gaps(settings: Settings, part: str, args: argparse.Namespace) -> Non
 
 
 def selected_parts(args: argparse.Namespace) -> list[str]:
-    parts: list[str] = args.parts or [part for part in PARTS if part not in ON_RUNNING_LAB or args.old]
+    parts: list[str] = args.parts or [part for part in PARTS if part not in WITHOUT_OWN_LAB or args.old]
     if unknown := sorted(set(parts) - set(PARTS)):
         parser().error(f"no such part: {', '.join(unknown)}")
-    if "reruns" in parts and not args.old:
-        parser().error("reruns needs --old CHECKOUT")
+    if {"reruns", "rolling"} & set(parts) and not args.old:
+        parser().error("reruns and rolling need --old CHECKOUT")
     known = {scenario.name for part in parts for scenario in SCENARIOS.get(part, ())}
     if unknown := sorted(set(args.scenario) - known):
         parser().error(f"no scenario of {', '.join(parts)}: {', '.join(unknown)}")
@@ -114,6 +115,7 @@ def main() -> int:
         "small": lambda: site.small(settings, args.small_pairs),
         "scale": lambda: scale.compare(lambda: cluster_for(settings, site.FULL, "scale", args), args.times),
         "reruns": lambda: reruns.compare(args.old, args.inventory, args.times),
+        "rolling": lambda: rolling.compare(args.old, args.times),
         "pod-startup": lambda: pod_startup.campaign(running_lab, args.times),
         "join": lambda: join.campaign(cluster_for(settings, join.TOPOLOGY, "join", args)),
         "sources": lambda: sources.compare(settings, args.source_times),
@@ -135,7 +137,7 @@ def main() -> int:
         report.write()
     if "report" in parts:
         report.write()
-    if not args.keep and set(parts) - {"report", *ON_RUNNING_LAB}:
+    if not args.keep and set(parts) - {"report", *WITHOUT_OWN_LAB}:
         nodes.down(settings)
     return int(failed)
 

@@ -18,6 +18,7 @@ from bench.join import join_section
 from bench.pod_startup import startup_section
 from bench.pods_report import pods_section
 from bench.reruns import reruns_section
+from bench.rolling import rolling_section
 from bench.scale_report import scale_section
 from bench.stats import matched, median, ratio
 from bench.store import RESULTS, load
@@ -217,6 +218,7 @@ SECTIONS: dict[str, Section] = {
     "small": small_section,
     "scale": scale_section,
     "reruns": reruns_section,
+    "rolling": rolling_section,
     "pod-startup": startup_section,
     "join": join_section,
     "sources": sources_section,
@@ -245,6 +247,7 @@ SUBJECTS = {
     "small": "The same with one worker",
     "scale": "`site` without changes, for up to 1,000 simulated hosts",
     "reruns": "`site` without changes and `status`, compared with the last release and with `--check`",
+    "rolling": "The controller's CPU time for an upgrade of 100 simulated workers, compared with the last release",
     "pod-startup": "Pod startup time and its stages",
     "join": "Adding 20 workers in one run",
     "sources": "Installation from upstream, a mirror and a bundle",

@@ -41,6 +41,11 @@ Durations:
       row: "status, controller CPU time"
       show: "{} times the last release"
       target: "1.0 times"
+    - text: "The controller's CPU time for an upgrade of 100 simulated workers"
+      from: [bench, rolling]
+      row: "upgrade of 100 workers"
+      show: "{} times the last release"
+      target: "0.5 times"
     - text: "CPU time of each worker's join, on all machines, when 20 join a single control plane at once"
       from: [bench, join]
       take: ["CPU s per worker"]

@@ -113,7 +113,7 @@ def test_report_of_good_runs() -> None:
     assert "| second run, tasks that changed something, most | 0 | ≤ 0 | yes |" in text
     assert "Failed runs: none of 9." in text
     assert (
-        "Not measured yet: small, scale, reruns, pod-startup, join, sources, upgrades, faults, operations, cilium, "
+        "Not measured yet: small, scale, reruns, rolling, pod-startup, join, sources, upgrades, faults, operations, cilium, "
         "failover, vrrp, pods." in text
     )
 
@@ -127,9 +127,7 @@ def test_a_part_without_raw_figures_keeps_its_section() -> None:
     assert "| 1 | 60.0 | 50.0 | 1.20 |" in old
     assert "| 1 | 90.0 | 50.0 | 1.80 |" in new
     assert "60.0" not in new
-    unmeasured = (
-        "small, scale, reruns, pod-startup, join, sources, upgrades, faults, operations, cilium, failover, pods"
-    )
+    unmeasured = "small, scale, reruns, rolling, pod-startup, join, sources, upgrades, faults, operations, cilium, failover, pods"
     assert f"Not measured yet: {unmeasured}." in new
 
 

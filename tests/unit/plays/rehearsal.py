@@ -92,18 +92,18 @@ esac
 """
 
 
-def write_collection(folder: Path) -> None:
+def write_collection(folder: Path, checkout: Path = ROOT) -> None:
     """Write a copy of the collection in which doubles replace the modules."""
     target = folder / COLLECTION
     for part in ("roles", "playbooks", "meta"):
-        shutil.copytree(ROOT / part, target / part)
+        shutil.copytree(checkout / part, target / part)
     plugins = target / "plugins"
     for part in ("module_utils", "filter", "lookup", "plugin_utils", "doc_fragments"):
-        shutil.copytree(ROOT / "plugins" / part, plugins / part, ignore=shutil.ignore_patterns("__pycache__"))
+        shutil.copytree(checkout / "plugins" / part, plugins / part, ignore=shutil.ignore_patterns("__pycache__"))
     (plugins / "action").mkdir()
     (plugins / "modules").mkdir()
-    shutil.copy(ROOT / "plugins" / "action" / "step.py", plugins / "action")
-    for name in {path.stem for path in (ROOT / "plugins" / "modules").glob("*.py")} - {"step"}:
+    shutil.copy(checkout / "plugins" / "action" / "step.py", plugins / "action")
+    for name in {path.stem for path in (checkout / "plugins" / "modules").glob("*.py")} - {"step"}:
         (plugins / "action" / f"{name}.py").write_text(DOUBLE)
         (plugins / "modules" / f"{name}.py").touch()
     for step in (plugins / "plugin_utils" / "steps").glob("*.py"):
