@@ -30,6 +30,7 @@ from lab.shell import output, parallel, run, step
 # The file names and URLs come from the collection's download table.
 sys.path.append(str(CHECKOUT / ".build" / "collections"))
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import checksums, download_sources
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
 
 REPOSITORY = "localhost/quorum-lab-upstream"
 SUITE = "trixie"
@@ -138,7 +139,7 @@ def write_files(work: Path, releases: Sequence[KubePackages]) -> None:
         row["urls"][0]: (row, release.programs)
         for release in releases
         for family in ("", *download_sources.STATIC_FAMILIES)
-        for row in download_sources.files_of(release.version, debs.ARCH, roles, family=family)
+        for row in files_of(release.version, debs.ARCH, roles, family=family)
     }
     found = {}
     for url, (row, programs) in files.items():

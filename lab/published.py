@@ -27,8 +27,10 @@ from lab.shell import say
 # The bundle is built by the same code that the collection uses for air-gapped machines.
 sys.path.append(str(CHECKOUT / ".build" / "collections"))
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources, versions
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener, Opener
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import versions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import Opener
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.bundle_build import ROLES, BundleBuilder
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.image_copy import Skopeo, name_images, pack_layout
 
@@ -62,7 +64,7 @@ def _answers(url: str, seconds: float) -> bool:
 
 
 def _key(version: str) -> str:
-    rows = download_sources.files_of(version, ARCH, ROLES)
+    rows = files_of(version, ARCH, ROLES)
     return content_key([[row["urls"], row["sha256"]] for row in rows], versions.images(version, True))
 
 

@@ -19,10 +19,15 @@ sys.path.insert(0, str(ROOT / ".build" / "collections"))
 # These imports depend on the sys.path entry above.
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources  # noqa: E402 - see above
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.checksums import CHECKSUMS  # noqa: E402 - see above
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of  # noqa: E402 - see above
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import RELEASES  # noqa: E402 - see above
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import Download, UnusableAnswerError  # noqa: E402 - see above
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import (  # noqa: E402 - see above
+    Download,
+    Opener,
+    UnusableAnswerError,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.fetch import published_sum  # noqa: E402 - see above
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener, Opener  # noqa: E402 - see above
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener  # noqa: E402 - see above
 
 TARGET = ROOT / "plugins" / "module_utils" / "releases" / "checksums.py"
 ROLES = ("control_plane", "worker", "etcd")
@@ -41,7 +46,7 @@ def wanted() -> dict[str, Download]:
     for version in versions():
         for arch in download_sources.ARCHITECTURES:
             for family in ("", *download_sources.STATIC_FAMILIES):
-                for row in download_sources.files_of(version, arch, ROLES, family=family):
+                for row in files_of(version, arch, ROLES, family=family):
                     found[row["urls"][0]] = Download(row["path"], tuple(row["urls"]), "", 0, tuple(row["sums_urls"]))
     return found
 

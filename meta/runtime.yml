@@ -194,6 +194,8 @@ plugin_routing:
     monitor_certificate: *shared
     move_host: *shared
     move_pods: *shared
+    node_health_info: *shared
+    node_plan_info: *shared
     node_reset: *shared
     node_settled: *shared
     pki_restore: *shared

@@ -24,22 +24,18 @@
       ignore_errors: true # noqa: ignore-errors - the report lists all failures together
       block:
         # The only task that tries every host, so dead machines cost one SSH timeout in total.
-        - name: Status | Read the host's facts
+        - name: Status | Read the host's facts and certificates
           quorum.kubeadm.node_info:
             health: true
             etcd: true
             api_urls: "{{ __cluster.api_urls if inventory_hostname in __cluster.control_planes else [] }}"
+            certificates:
+              name: "{{ inventory_hostname }}"
+              roles: "{{ __cluster.host_roles[inventory_hostname] }}"
+              address: "{{ kube_node_address }}"
+              api_names: ["{{ kube_vip }}"]
+              api_port: "{{ kube_api_bind_port }}"
           register: __status_node
-
-        - name: Status | Read the host's certificates
-          quorum.kubeadm.certificate_info:
-            name: "{{ inventory_hostname }}"
-            roles: "{{ __cluster.host_roles[inventory_hostname] }}"
-            address: "{{ kube_node_address }}"
-            api_names: ["{{ kube_vip }}"]
-            api_port: "{{ kube_api_bind_port }}"
-          register: __status_certificates
-          when: __status_node.node is defined
 
         - name: Status | Read the state of the backups
           quorum.kubeadm.etcd_backup:

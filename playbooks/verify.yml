@@ -42,22 +42,18 @@
     - name: Verify | Read the host's facts
       quorum.kubeadm.node_info:
         health: true
+        # Left out when another playbook only needs a quick check of its changes.
+        certificates: "{{ omit if verify_scope is defined or verify_hosts is defined else __verify_certificates }}"
+      vars:
+        __verify_certificates:
+          name: "{{ inventory_hostname }}"
+          roles: "{{ __cluster.host_roles[inventory_hostname] }}"
+          address: "{{ kube_node_address }}"
+          api_names: ["{{ kube_vip }}"]
+          api_port: "{{ kube_api_bind_port }}"
       register: __kube_verify_node
       ignore_unreachable: true
       ignore_errors: true  # noqa: ignore-errors - the report names every host that failed
-
-    # Skipped when another playbook only needs a quick check of its changes.
-    - name: Verify | Read the host's certificates
-      quorum.kubeadm.certificate_info:
-        name: "{{ inventory_hostname }}"
-        roles: "{{ __cluster.host_roles[inventory_hostname] }}"
-        address: "{{ kube_node_address }}"
-        api_names: ["{{ kube_vip }}"]
-        api_port: "{{ kube_api_bind_port }}"
-      register: __kube_verify_certificates
-      when: verify_scope is not defined and verify_hosts is not defined and __kube_verify_node.node is defined
-      ignore_unreachable: true
-      failed_when: false # the report lists all failures together
 
 - name: Verify | Check the load balancers
   hosts: "{{ [] if verify_skipped | default(false) else verify_balancers | default(groups['kube_lb'] | default([])) }}"
@@ -208,7 +204,7 @@
           # The latest facts of each host, from this playbook or else from the plan.
           node_register: [__kube_verify_node, __kube_preflight_node]
           diagnosis: "{{ __verify.diagnosis }}"
-          certificate_register: __kube_verify_certificates
+          certificate_register: __kube_verify_node
           certificate_warn_days: "{{ kube_certificates_warn_days | default(omit) }}"
           certificate_fail_days: "{{ kube_certificates_fail_days | default(omit) }}"
           compares: true

@@ -39,6 +39,7 @@ module_utils:
     verify: The health checks of `verify`
   - backup: Scheduled backups and their destinations
     core_addons: The settings of CoreDNS and kube-proxy
+    node_facts: The facts that `node_info` reads on a host
     preflight: The checks that run before `site` changes anything
     removal: Removing and replacing machines
     repair: The light repairs of `repair_node`

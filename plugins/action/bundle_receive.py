@@ -13,6 +13,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Kubea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle import check_bundle
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_archive import open_archive
 from ansible_collections.quorum.kubeadm.plugins.modules.bundle_receive import SPEC
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.compression import without_compression
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.receipts import digest_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.run_lock_guard import FencedAction
@@ -52,9 +53,10 @@ class ActionModule(FencedAction):
         folder = self._make_tmp_path()
         try:
             incoming = {}
-            for path in found["missing"]:
-                local = cache.part(path)
-                incoming[path] = self._transfer_file(local, self._connection._shell.join_path(folder, local[-64:]))
+            with without_compression(self._connection):
+                for path in found["missing"]:
+                    local = cache.part(path)
+                    incoming[path] = self._transfer_file(local, self._connection._shell.join_path(folder, local[-64:]))
             done = self._call({**arguments, "incoming": incoming}, task_vars)
         except KubeadmError as exc:
             raise AnsibleActionFail(str(exc)) from exc

@@ -5,26 +5,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from datetime import datetime, timezone
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.certificate import metrics
-from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import (
-    certificate_locations,
-    reported_roles,
-)
 from ansible_collections.quorum.kubeadm.plugins.modules.certificate_info import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import CollectionAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.parse import CertificateParser
-
-
-def parse(options: Mapping[str, Any], files: list[dict[str, Any]], now: datetime) -> dict[str, Any]:
-    parser = CertificateParser(options["name"], (options["name"], options["address"]), options["api_names"], now)
-    roles = reported_roles(options["roles"], [file["name"] for file in files])
-    certificates = parser.read(certificate_locations(roles, options["api_port"]), files)
-    return {"certificates": [one.result() for one in certificates], "metrics": metrics(certificates)}
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.parse import parse_files
 
 
 class ActionModule(CollectionAction):
@@ -38,5 +25,5 @@ class ActionModule(CollectionAction):
             )
         )
         if "certificates" in result:
-            result.update(parse(options, result["certificates"], datetime.now(timezone.utc)))
+            result.update(parse_files(options, result["certificates"], datetime.now(timezone.utc)))
         return result

@@ -15,6 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources, pod_networks, versions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
 
@@ -44,7 +45,7 @@ def release_downloads(
 ) -> list[dict[str, Any]]:
     """The files for hosts with these roles, in the format of release_files."""
     options = {"packaged": packaged, "base": base, "checksums": checksums, "family": family, "containerd": containerd}
-    rows: list[dict[str, Any]] = _call(download_sources.files_of, kube_version, arch, roles, **options)
+    rows: list[dict[str, Any]] = _call(files_of, kube_version, arch, roles, **options)
     return rows
 
 

@@ -66,7 +66,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.equivalenc
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.layout import program
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import connect, read_node_files
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.timeouts import scaled
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_timeouts import scaled
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost

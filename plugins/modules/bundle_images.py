@@ -90,7 +90,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Kubea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import receipts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle import ROLES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_images import import_images
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.image_import import import_images
 
 SPEC: dict[str, Any] = {
     "source": {"type": "str", "required": True},

@@ -109,7 +109,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host import receipt
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_sources import ARCHITECTURES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle import ROLES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_receive import receive_bundle
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_transfer import receive_bundle
 
 SPEC: dict[str, Any] = {
     "bundle": {"type": "path", "required": True},

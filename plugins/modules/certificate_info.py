@@ -119,10 +119,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import (
     API_PORT,
     ROLES,
-    certificate_locations,
-    roles_on_host,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.read import read_certificates
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.read import read_host_certificates
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 
 SPEC = {
@@ -138,10 +136,7 @@ SPEC = {
 def main() -> None:
     """Return the raw data read on the host. The action plugin of the same name parses it."""
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
-    options, host = module.params, Host()
-    locations = certificate_locations(roles_on_host(options["roles"], host.read_text), options["api_port"])
-    files = read_certificates(host, locations, options["address"], options["timeout"])
-    module.exit_json(changed=False, certificates=files)
+    module.exit_json(changed=False, certificates=read_host_certificates(Host(), module.params))
 
 
 if __name__ == "__main__":

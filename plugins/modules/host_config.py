@@ -243,7 +243,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import receipts
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_plan import SPEC, apply_plan, make_plan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_apply import apply_plan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_plan import SPEC, make_plan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.files import Files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, labeller
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_validation import validate_dropins

@@ -147,7 +147,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Ho
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_sources import ARCHITECTURES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.cleartext import cleartext_logins
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener, parse_logins
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_files import fetch_release_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_fetch import fetch_release_files
 
 FILE: dict[str, Any] = {
     "path": {"type": "str", "required": True},

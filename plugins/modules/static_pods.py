@@ -114,14 +114,15 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.private_copy import run_on_copy
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_timeouts import scaled
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, Manual, NextStep
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.timeouts import scaled
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.host import take_over
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import manifest_image
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ComponentFileUpdate, decode
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_file_update import ComponentFileUpdate
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import decode
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flags import guard_member, with_member_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.patches import Patches

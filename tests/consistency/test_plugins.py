@@ -83,7 +83,7 @@ EDGE = {
     "software/fetch",
     "software/http_fetch",
     "software/image_layers",
-    "software/release_files",
+    "software/release_fetch",
     "support/host_files",
     "upgrade/host",
     "verify/web_request",

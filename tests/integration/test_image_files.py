@@ -23,8 +23,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Comma
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import receipts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software import image_files
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_images import import_images
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.damage import read_damaged_software
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.image_import import import_images
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.image_records import STATE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.receipt_checks import PLANNERS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_images import pull_images
 from lab.cache import file_sha256
@@ -61,7 +62,7 @@ class Node:
 
     def forget(self) -> None:
         """Like a host of the previous release, or one that lost power before the sync."""
-        Path(self.host.real(image_files.STATE)).unlink()
+        Path(self.host.real(STATE)).unlink()
 
     def damage(self) -> dict[str, str]:
         return read_damaged_software(self.host, images=True)

@@ -11,7 +11,7 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import parse_etcd_status
-from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.split_brain import split_findings
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.split_findings import split_findings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_manifest import with_guard
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.manifest_flags import flag
 from tests.integration.etcd_cluster import EtcdCluster, Make, eventually

@@ -19,10 +19,10 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common import polling
+from ..common.host_timeouts import scaled
 from ..common.next_steps import OR, NextStep, Playbook, Rerun, Shell
 from ..common.paths import HAPROXY_SOCKET
 from ..common.secret_text import MASK, hide_shapes
-from ..common.timeouts import scaled
 from ..errors import CommandError, KubeadmError
 from ..host.atomic_write import make_folders, new_file
 from ..host.host import Host, Labeller

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from ..host.host import Host
-from ..host.software_origin import UNFINISHED_ADOPTION
+from ..host.other_tools import UNFINISHED_ADOPTION
 from . import record
 from .etcd_files import CONVERTED, UNCHANGED, read_found_etcd, read_phase
 from .etcd_switch import MemberSwitch, copy_files, missing_files

@@ -15,8 +15,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common import polling
+from ..common.host_timeouts import scaled
 from ..common.next_steps import THEN_RERUN, Manual, NextStep, Shell
-from ..common.timeouts import scaled
 from ..errors import CommandError, KubeadmError, UnreachableError
 from ..etcd.environment import DATA_DIR
 from ..etcd.health import observe

@@ -14,12 +14,13 @@ from ..common.urls import host_port, split_endpoint, with_port
 from ..common.version import Version, known_version
 from ..host.kubernetes import parse_version
 from ..host.manifest_flags import flag
+from ..host.other_tools import TOOLS
 from ..host.second_manifests import parse_second_manifests
-from ..host.software_origin import TOOLS
 from ..releases.version_skew import ETCD_UPGRADE_FROM
 from ..releases.versions import RELEASES, ComponentVersions
 from ..site.foreign import OWN_FLAG
-from ..site.running_settings import API, ETCD, extra_args
+from ..site.running_settings import ETCD, extra_args
+from ..site.setting_documents import API
 from . import kubespray
 from .etcd_survey import as_stacked, survey_etcd
 from .kubelet_config import NODE_IP, flag_values

@@ -25,7 +25,8 @@ from ..host.kubernetes import yaml_scalar
 from ..kubeadm.component_files import directory
 from ..kubeadm.components import FILES, VOLUMES
 from ..reset.owned import CONTAINERD, ETC, PKI, UNIT_FILES
-from ..site.running_settings import ETCD, SCHEDULER
+from ..site.running_settings import ETCD
+from ..site.setting_documents import SCHEDULER
 from .host_settings import ASSIGNMENT
 from .static_pods import ALWAYS_ARCHIVED, ARCHIVED
 from .stored import cluster_document, document_of, kubelet_document

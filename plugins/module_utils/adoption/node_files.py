@@ -28,8 +28,9 @@ from ..host.kubernetes import PROGRAMS, manifest_image, parse_version, read_vers
 from ..host.manifest_flags import flag
 from ..host.network_probes import resolve
 from ..host.node_name import node_name
+from ..host.other_tools import TOOLS
 from ..host.second_manifests import report_second_manifests
-from ..host.software_origin import KUBEADM, TOOLS
+from ..host.software_origin import KUBEADM
 from ..host.systemd import DesiredUnit, read_units, stale_units
 from ..kube.client import KubeApi, node_path, open_api
 from ..kube.node import read_node

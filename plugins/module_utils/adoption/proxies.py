@@ -13,7 +13,7 @@ from ..common.urls import split_endpoint
 from ..host.kubernetes import yaml_scalar
 from ..host.manifest_flags import flag
 from ..load_balancer import local_proxy
-from ..site.running_settings import API
+from ..site.setting_documents import API
 from . import kubespray
 from .survey import MANAGED, Survey
 

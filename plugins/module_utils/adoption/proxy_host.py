@@ -10,11 +10,11 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Any
 
+from ..common.host_timeouts import scaled
 from ..common.http_client import connect
 from ..common.next_steps import THEN_RERUN, Manual, NextStep, Shell
 from ..common.paths import HAPROXY_CA_FILE
 from ..common.polling import wait
-from ..common.timeouts import scaled
 from ..common.urls import split_endpoint
 from ..endpoint.balancer import HAPROXY
 from ..endpoint.cluster import ClusterEndpoint

@@ -26,7 +26,8 @@ from ..host.host import Host
 from ..host.kubelet_dropins import LOGIND
 from ..host.kubelet_files import KUBEADM_FLAGS
 from ..host.kubernetes import BUNDLE_STATE, read_versions
-from ..host.software_origin import ADOPTION, KUBELET_UNIT, UNFINISHED_ADOPTION
+from ..host.other_tools import UNFINISHED_ADOPTION
+from ..host.software_origin import ADOPTION, KUBELET_UNIT
 from ..kubeadm import patches
 from ..kubeadm.config import AUDIT_POLICY
 from ..reset import owned

@@ -27,7 +27,8 @@ from ..kubeadm import components, patches
 from ..kubeadm.config import WATCH_GRACE
 from ..kubeadm.mounted_files import flag_file
 from ..site.foreign import OWN_FLAG
-from ..site.running_settings import API, ETCD, extra_args
+from ..site.running_settings import ETCD, extra_args
+from ..site.setting_documents import API
 from .pod_patches import WILDCARDS, Placeholders, main_container, pod_patch
 from .survey import MIGRATE, Survey, non_empty
 

@@ -15,7 +15,7 @@ from ..drift.node_files import CONFIG_MAPS
 from ..errors import CommandError
 from ..host.container_cgroups import CONTAINERD, restore_device_cgroups
 from ..host.host import Host
-from ..host.software_origin import UNFINISHED_ADOPTION
+from ..host.other_tools import UNFINISHED_ADOPTION
 from ..kube.client import KubeApi
 from . import proxy_host, record
 from .node_files import changed_stored, read_found, restore_stored

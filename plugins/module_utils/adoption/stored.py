@@ -22,7 +22,7 @@ from ..host.kubernetes import yaml_scalar
 from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import cluster_dns
 from ..kubeadm.lifetimes import CA, LEAF, parse_duration
-from ..site.running_settings import SECTIONS
+from ..site.setting_documents import SECTIONS
 from ..site.setting_values import flatten
 from .survey import MIGRATE, Survey, non_empty
 

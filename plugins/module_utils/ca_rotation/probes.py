@@ -10,9 +10,9 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ..certificates.inventory import CONTROL_PLANE, ETCD, ETCD_PORT, KUBELET_PORT, SCHEDULER, WORKER
+from ..common.host_timeouts import scaled
 from ..common.http_client import Connection, answered, client_context, connect, present, ready_url, unverified_context
 from ..common.memory_file import private_path
-from ..common.timeouts import scaled
 from ..host.component_health import health_url
 from ..kube.client import KubeApi
 from ..kubeadm.static_pods import API

@@ -17,9 +17,9 @@ from functools import partial
 from typing import Any
 
 from ..common import x509 as pki
+from ..common.host_timeouts import scaled
 from ..common.next_steps import NextStep, Playbook
 from ..common.paths import KUBELET_CONF
-from ..common.timeouts import scaled
 from ..errors import InputError, KubeadmError
 from ..host.atomic_write import copy_file, make_folders, remove, sync_files, sync_trees
 from ..host.damaged_files import read_damaged

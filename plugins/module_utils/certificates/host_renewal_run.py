@@ -13,9 +13,9 @@ from functools import partial
 from typing import Protocol
 
 from ..common import polling
+from ..common.host_timeouts import scaled
 from ..common.next_steps import THEN_RERUN, NextStep
 from ..common.paths import KUBELET_CONF
-from ..common.timeouts import scaled
 from ..errors import CommandError, RefusedError
 from .host_renewal_plan import (
     CLIENTS,

@@ -12,7 +12,7 @@ import os
 import socket
 import ssl
 import stat
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -21,7 +21,16 @@ from ..common.pem import only_certificates
 from ..errors import InputError
 from ..host.host import Host
 from ..kube import kubeconfig
-from .inventory import ETCD_PEER_PORT, ETCD_PORT, KUBECONFIG, PKI, CertificateLocation, key_path
+from .inventory import (
+    ETCD_PEER_PORT,
+    ETCD_PORT,
+    KUBECONFIG,
+    PKI,
+    CertificateLocation,
+    certificate_locations,
+    key_path,
+    roles_on_host,
+)
 
 LOOPBACK = "127.0.0.1"
 # This size limit is far above what any certificate, kubeconfig or CA bundle needs.
@@ -77,6 +86,12 @@ def read_certificates(
         found = [_read(host, one) for one in locations]
         answers = {port: answer.result() for port, answer in pending.items()}
     return [{**result, "served": answers.get(location.port)} for location, result in zip(locations, found)]
+
+
+def read_host_certificates(host: Host, options: Mapping[str, Any]) -> list[dict[str, Any]]:
+    """options: those of certificate_info."""
+    locations = certificate_locations(roles_on_host(options["roles"], host.read_text), options["api_port"])
+    return read_certificates(host, locations, options["address"], options["timeout"])
 
 
 def _served(host: Host, port: int, address: str, timeout: float, probe: Handshake) -> dict[str, str]:

@@ -72,6 +72,13 @@ def _pairs(entries: Iterable[Any]) -> dict[str, str]:
     return {name.strip(): entry.strip() for name, _equals, entry in pairs}
 
 
+def as_bool(value: Any) -> bool:
+    """Accept a boolean, or a string as produced by `-e name=true`."""
+    if not isinstance(value, (str, int)) or str(value).lower() not in BOOLEANS:
+        raise ValueError("neither true nor false")
+    return BOOLEANS[str(value).lower()]
+
+
 def as_version(value: Any) -> Any:
     """Drop the v that kubectl prints. Any other value is left to its validation."""
     return value[1:] if isinstance(value, str) and re.match(r"v\d", value) else value
@@ -98,3 +105,7 @@ def _taint(entry: Any) -> Any:
 def as_taints(value: Any) -> list[Any]:
     """Accept mappings, and kubectl's key=value:Effect and key:Effect. Any other entry is left to its validation."""
     return [_taint(entry) for entry in ([value] if isinstance(value, Mapping) else as_list(value))]
+
+
+# The spellings on which Ansible's `bool` filter and its argument validation agree.
+BOOLEANS = dict.fromkeys(("true", "yes", "on", "1"), True) | dict.fromkeys(("false", "no", "off", "0"), False)

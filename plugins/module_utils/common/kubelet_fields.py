@@ -250,3 +250,13 @@ def field_problems(variable: str, config: Mapping[str, Any], minor: tuple[int, i
         if name in config and minor and minor < (major, since):
             found = f"{variable} has {name}, which the kubelet ignores before Kubernetes {major}.{since}"
             yield FieldProblem(found, "Remove it until the cluster is upgraded", ignored=True)
+
+
+# The kubelet's defaults. They apply if evictionHard is not set, or if the configuration merges both.
+EVICTION = {
+    "memory.available": "100Mi",
+    "nodefs.available": "10%",
+    "nodefs.inodesFree": "5%",
+    "imagefs.available": "15%",
+    "imagefs.inodesFree": "5%",
+}

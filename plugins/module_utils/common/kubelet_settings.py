@@ -15,11 +15,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..errors import InputError
-from .input_types import as_dict, as_list
-from .kubelet_fields import seconds
-from .kubelet_values import EVICTION
+from .input_types import as_bool, as_dict, as_list
+from .kubelet_fields import EVICTION, seconds
 from .unchecked import number
-from .validators import truth
 
 Config = dict[str, Any]
 RESERVATIONS, SHUTDOWN = "reserve_resources", "graceful_shutdown"
@@ -118,7 +116,7 @@ def parse_flags(value: Any) -> list[str]:
 def parse_choice(name: str, value: Any) -> bool | None:
     """None for `auto`."""
     try:
-        return None if value == "auto" else truth(value)
+        return None if value == "auto" else as_bool(value)
     except ValueError as exc:
         step = "Set it to true, false or auto"
         raise InputError(f"kubelet_{name} is not valid", found=repr(value)[:40], next_step=step) from exc

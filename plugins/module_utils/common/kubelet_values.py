@@ -11,20 +11,13 @@ from collections.abc import Mapping
 from typing import Any
 
 from .input_types import as_dict
+from .kubelet_fields import EVICTION
 from .unchecked import number
 from .validators import CHECK_NAME, NotAllowedError, text, truth, whole
 
 PERCENT = re.compile(r"(\d{1,3}(?:\.\d{1,3})?)%", re.ASCII)
 QUANTITY = re.compile(r"(\d{1,15})(Ki|Mi|Gi|Ti|k|M|G|T)?", re.ASCII)
 UNITS = {"": 1, "k": 10**3, "M": 10**6, "G": 10**9, "T": 10**12, "Ki": 2**10, "Mi": 2**20, "Gi": 2**30, "Ti": 2**40}
-# The kubelet's defaults. They apply if evictionHard is not set, or if the configuration merges both.
-EVICTION = {
-    "memory.available": "100Mi",
-    "nodefs.available": "10%",
-    "nodefs.inodesFree": "5%",
-    "imagefs.available": "15%",
-    "imagefs.inodesFree": "5%",
-}
 KUBELET_DEFAULTS: dict[str, Any] = {
     "evictionHard": {"nodefs.available": "10%", "imagefs.available": "15%"},
     "imageGCHighThresholdPercent": 85,

@@ -4,14 +4,13 @@
 """kube_timeout_factor: one variable that extends every timeout that a slow machine can hit.
 
 The controller multiplies the module options in WAITS and kubeadm's timeouts. Limits that are applied on the host, such
-as command timeouts, go through `scaled`, which reads the factor from the module's environment.
+as command timeouts, go through host_timeouts.py, which reads the factor from the module's environment.
 
 Durations that measure something or affect safety are never scaled: leases, drains, drills and stability periods.
 """
 
 from __future__ import annotations
 
-import os
 import re
 from collections.abc import Mapping
 from typing import Any
@@ -20,7 +19,6 @@ from ..errors import InputError
 from .next_steps import NextStep, SetVariable
 
 VARIABLE = "kube_timeout_factor"
-ENVIRONMENT = "QUORUM_KUBEADM_TIMEOUT_FACTOR"
 MAX_FACTOR = 100
 # These are the default `timeout` options of the Kubernetes API modules and the etcd modules.
 KUBE_API, ETCD_API = {"timeout": 30}, {"timeout": 2}
@@ -63,7 +61,9 @@ WAITS: dict[str, dict[str, int]] = {
     "kubelet_serving_csr": {**KUBE_API, "wait_seconds": 60},
     "move_host": {"timeout": 120},
     "move_pods": {**KUBE_API, "wait_seconds": 180},
+    "node_health_info": {"settle_seconds": 0},
     "node_info": {"settle_seconds": 0},
+    "node_plan_info": {"settle_seconds": 0},
     "node_settled": {"timeout": 180},
     "pki_restore": {"wait_seconds": 60},
     "pod_network_apply": KUBE_API,
@@ -102,11 +102,6 @@ def parse_factor(value: object) -> int:
             ),
         )
     return int(text)
-
-
-def scaled(seconds: float, environment: Mapping[str, str] | None = None) -> float:
-    """Scale a timeout on the host. systemd timers run outside Ansible, so the factor does not apply to them."""
-    return seconds * int((os.environ if environment is None else environment).get(ENVIRONMENT) or 1)
 
 
 def scaled_arguments(module: str, arguments: Mapping[str, Any], factor: int) -> dict[str, Any]:

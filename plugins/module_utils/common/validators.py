@@ -15,7 +15,7 @@ from collections.abc import Mapping
 from typing import Any, Callable
 
 from . import addresses
-from .input_types import EFFECTS, as_dict, as_list, as_taints, as_version
+from .input_types import EFFECTS, as_bool, as_dict, as_list, as_taints, as_version
 from .version import Version, parse_version
 
 Reader = Callable[[Any], Any]
@@ -44,8 +44,6 @@ REPOSITORY = re.compile(
 URL = re.compile(r"https?://(?:\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9.-]+)(?::\d{1,5})?(?:/[A-Za-z0-9_.~:+=,{}%/-]*)?", re.ASCII)
 SHA256 = re.compile(r"[0-9a-f]{64}", re.ASCII)
 CHECK_NAME = re.compile(r"[A-Za-z][A-Za-z0-9._-]{0,120}", re.ASCII)
-# The spellings on which Ansible's `bool` filter and its argument validation agree.
-BOOLEANS = dict.fromkeys(("true", "yes", "on", "1"), True) | dict.fromkeys(("false", "no", "off", "0"), False)
 SHOWN = 60
 
 
@@ -126,9 +124,10 @@ def seconds(value: Any) -> float:
 
 def truth(value: Any) -> bool:
     """Accept a boolean, or a string as produced by `-e name=true`."""
-    if not isinstance(value, (str, int)) or str(value).lower() not in BOOLEANS:
-        raise NotAllowedError("true or false")
-    return BOOLEANS[str(value).lower()]
+    try:
+        return as_bool(value)
+    except ValueError:
+        raise NotAllowedError("true or false") from None
 
 
 def release(value: Any) -> Version:

@@ -16,10 +16,10 @@ from typing import Any
 
 from ..certificates.read import NoCertificateError, handshake
 from ..common import paths, x509
+from ..common.host_timeouts import scaled
 from ..common.http_client import Connection, answered, client_context
 from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Shell
 from ..common.polling import Clock, wait
-from ..common.timeouts import scaled
 from ..common.urls import split_endpoint
 from ..errors import CommandError, KubeadmError, UnreachableError
 from ..host.atomic_write import make_folders, remove, write_file
@@ -29,7 +29,7 @@ from ..host.kubernetes import parse_kubeconfig, read_endpoint_change
 from ..host.network_probes import resolve
 from ..kubeadm.kubelet import KubeletService
 from ..kubeadm.kubelet_lease import lease_problem
-from ..load_balancer.endpoint_change import RECORD
+from ..load_balancer.endpoint_record import RECORD
 from ..site.facts import READY_STATUS
 from .balancer import read_proxy_ports, read_served
 from .names import ADMIN_CONFS, COMPONENT_CONFS, KUBELET_CONF, OTHER_CA, REACHED

@@ -15,7 +15,8 @@ from ..common.next_steps import Manual, NextStep, Playbook
 from ..common.text_tables import host_list
 from ..common.urls import host_port, split_endpoint
 from ..common.x509 import comparable_name
-from ..load_balancer.endpoint_change import RETIRING, SWITCHED, SWITCHING, Endpoint, EndpointChange
+from ..load_balancer.endpoint_change import Endpoint, EndpointChange
+from ..load_balancer.endpoint_record import RETIRING, SWITCHED, SWITCHING
 from ..operation.plan import OperationPlan
 from . import checks
 from .cluster import NETWORKS

@@ -12,10 +12,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from ..common.findings import Finding, fatal
 from ..common.next_steps import NextStep, Playbook
 from .client import JsonResponse, member_id
-from .cluster_status import EtcdStatus
 
 NEXT_STEP = NextStep(
     "Change nothing else. Find the cluster that has your data, stop etcd and the API server on every "
@@ -60,13 +58,3 @@ def describe_split(views: Iterable[tuple[str, ClusterView]]) -> str:
     if len(clusters) < 2:
         return ""
     return "split brain: " + "; ".join(f"{view} answers on {', '.join(hosts)}" for view, hosts in clusters)
-
-
-def split_findings(statuses: Mapping[str, EtcdStatus | None]) -> list[Finding]:
-    """Detect a split brain from the hosts' reports. Lists read without quorum may be stale and are ignored."""
-    found = describe_split(
-        (host, ClusterView(status.cluster_id, {member.id: member.name for member in status.members}))
-        for host, status in sorted(statuses.items())
-        if status and (status.linearizable or len(status.members) == 1)
-    )
-    return [fatal("", "etcd", found, NEXT_STEP)] if found else []

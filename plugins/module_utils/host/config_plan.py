@@ -19,7 +19,6 @@ from ..common.paths import MONITOR_RULES
 from ..errors import InputError, RefusedError
 from . import receipts
 from .boot_swap import without_swap_units
-from .container_cgroups import CONTAINERD, restore_device_cgroups
 from .containerd_runtimes import plan_runtimes
 from .facts import read_packages
 from .file_specs import FilePlan, FileSpec, check_path, parse_spec
@@ -29,7 +28,6 @@ from .kernel import Kernel
 from .kubelet_dropins import DropInPlan, plan_dropins
 from .live_settings import (
     LiveSetting,
-    apply_settings,
     plan_booleans,
     plan_hostname,
     plan_modules,
@@ -40,8 +38,8 @@ from .live_settings import (
 )
 from .own_name import hostname_files
 from .stale_sources import stale_mirrors, stale_repository
-from .systemd import DesiredUnit, UnitPlan, apply_units, plan_units, read_units, stale_units, unit_name
-from .users import make_users, missing_users
+from .systemd import DesiredUnit, UnitPlan, plan_units, read_units, stale_units, unit_name
+from .users import missing_users
 
 # kubeadm writes the kubelet's flags here when a node starts or joins.
 KUBELET_FLAGS = "/var/lib/kubelet/kubeadm-flags.env"
@@ -255,15 +253,3 @@ def _unit_plan(
     reload = reload or any(current[name].load == "not-found" for name in names & new_units)
     stale = stale_units(host, units, current, set(files.changed))
     return plan_units(units, current, reload=reload, expected=names if check_mode else new_units, stale=stale)
-
-
-def apply_plan(host: Host, files: Files, plan: HostConfigPlan, timeout: float, *, effects: bool) -> None:
-    if effects:
-        make_users(host, plan.users)
-        files.new_accounts = ()
-        apply_units(host, plan.units.early, timeout)
-        files.apply(plan.files)
-        apply_settings(host, list(plan.settings))
-        apply_units(host, plan.units.late, timeout)
-        if CONTAINERD in dict(plan.units.stale):
-            restore_device_cgroups(host)

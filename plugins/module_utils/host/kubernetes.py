@@ -13,7 +13,7 @@ from typing import Any
 from ..common import paths
 from ..common.paths import CA_ROTATION
 from ..common.pem import only_certificates
-from ..load_balancer.endpoint_change import RECORD as ENDPOINT_RECORD
+from ..load_balancer.endpoint_record import RECORD as ENDPOINT_RECORD
 from . import kubeconfig_text
 from .damaged_files import read_damaged
 from .etcd_start import read_etcd_start

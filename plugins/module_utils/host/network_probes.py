@@ -14,7 +14,7 @@ import time
 from functools import partial
 from typing import Any, Callable
 
-from ..common.timeouts import scaled
+from ..common.host_timeouts import scaled
 from . import ipv6_packets as ipv6
 
 API_TIMEOUT = scaled(1.0)

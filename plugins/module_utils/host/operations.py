@@ -13,8 +13,8 @@ from dataclasses import dataclass, field
 
 from ..common import paths
 from ..common.next_steps import OR, NextStep, Playbook, Shell, Wait, alternatives_of
-from ..load_balancer.endpoint_change import RECORD as ENDPOINT_RECORD
-from ..load_balancer.endpoint_change import RETIRING, SWITCHED, SWITCHING
+from ..load_balancer.endpoint_record import RECORD as ENDPOINT_RECORD
+from ..load_balancer.endpoint_record import RETIRING, SWITCHED, SWITCHING
 from .file_cache import json_object
 from .host import Host
 

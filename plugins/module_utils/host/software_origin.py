@@ -9,50 +9,14 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..common import paths
+from .other_tools import ETC, TOOLS, OtherTool
 from .systemd import RUNNING
 
-ETC = "/etc/kubernetes"
 KUBELET_UNIT, ETCD_UNIT = "/etc/systemd/system/kubelet.service", "/etc/systemd/system/etcd.service"
 # The record of the adopt playbook, and the file that exists until an adoption or its rollback has finished.
 ADOPTION = "/var/lib/quorum-kubeadm/adopted"
-UNFINISHED_ADOPTION = paths.UNFINISHED_ADOPTION
 
 
-@dataclass(frozen=True)
-class OtherTool:
-    """A tool that sets up Kubernetes."""
-
-    name: str
-    # Files and directories unique to this tool. Each of its nodes has at least one.
-    traces: tuple[str, ...]
-    # How to wipe a host that this tool set up.
-    reset: str
-    # Whether binaries, certificates and static pods are in the standard kubeadm locations.
-    has_kubeadm_layout: bool = False
-    # Whether adopt can convert its nodes to that layout.
-    is_convertible: bool = False
-    # Whether it runs an embedded kubelet instead of kubelet.service.
-    has_own_kubelet: bool = False
-
-
-def _units(*names: str) -> tuple[str, ...]:
-    folders = ("/etc/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system")
-    return tuple(f"{folder}/{name}.service" for folder in folders for name in names)
-
-
-TOOLS = (
-    OtherTool("kubespray", (f"{ETC}/kubelet.env", "/etc/modules-load.d/kubespray-br_netfilter.conf"),
-              "kubespray's playbook reset.yml", is_convertible=True),
-    OtherTool("kubekey", ("/etc/kubekey", "/usr/local/bin/kube-scripts"), "kk delete node"),
-    OtherTool("KubeOne", ("/etc/kubeone",), "kubeadm reset --force", has_kubeadm_layout=True),
-    OtherTool("k3s", _units("k3s", "k3s-agent"), "k3s-uninstall.sh or k3s-agent-uninstall.sh", has_own_kubelet=True),
-    OtherTool("RKE2", _units("rke2-server", "rke2-agent"), "rke2-uninstall.sh", has_own_kubelet=True),
-    OtherTool("k0s", _units("k0scontroller", "k0sworker"), "k0s stop && k0s reset", has_own_kubelet=True),
-    OtherTool("MicroK8s", ("/var/snap/microk8s/current",), "snap remove --purge microk8s", has_own_kubelet=True),
-)  # fmt: skip
-# Packages that ship containerd binaries. Their next update would overwrite the ones this collection installed.
-RUNTIME_PACKAGES = ("containerd", "containerd.io")
 # kubeadm run manually, or by a tool that leaves no trace.
 KUBEADM = OtherTool("kubeadm", (), "kubeadm reset --force", has_kubeadm_layout=True)
 

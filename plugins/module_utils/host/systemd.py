@@ -13,8 +13,8 @@ from types import MappingProxyType
 from typing import Any
 
 from ..common import polling
+from ..common.host_timeouts import scaled
 from ..common.next_steps import NextStep, Shell
-from ..common.timeouts import scaled
 from ..errors import CommandError, InputError
 from .atomic_write import sync_trees
 from .host import Host

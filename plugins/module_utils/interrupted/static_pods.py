@@ -16,7 +16,7 @@ from ..host.host import Host
 from ..host.lock import operation
 from ..host.operations import read_unfinished
 from ..host.stopped_pods import RESTART, read_stopped_pods
-from ..kubeadm.component_files import ComponentFileUpdate
+from ..kubeadm.component_file_update import ComponentFileUpdate
 from ..kubeadm.static_pod_host import StaticPodHost
 from ..kubeadm.static_pods import StaticPodRunner
 from ..kubeadm.static_pods_recovery import StaticPodRecovery

@@ -12,10 +12,7 @@ from typing import Any
 from ..common.addresses import LOOPBACKS
 from ..common.urls import host_port, split_endpoint
 from ..errors import InputError
-
-RECORD = "/var/lib/quorum-kubeadm/endpoint.json"
-# The nodes are moving to the target; they all use it; the previous endpoint is being removed.
-SWITCHING, SWITCHED, RETIRING = "switching", "switched", "retiring"
+from .endpoint_record import RECORD, RETIRING, SWITCHING
 
 
 @dataclass(frozen=True)

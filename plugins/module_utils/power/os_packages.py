@@ -16,8 +16,8 @@ from ..errors import CommandError, RefusedError
 from ..host.atomic_write import write_file
 from ..host.facts import read_packages
 from ..host.host import Host, Result
+from ..host.other_tools import RUNTIME_PACKAGES
 from ..host.package_manager import REFRESH_SECONDS, WAIT_STEP, Sleep, is_locked, last_lines, run_unlocked
-from ..host.software_origin import RUNTIME_PACKAGES
 from ..host.source_files import APT_SOURCE
 
 # Only `upgrade` and `upgrade_containerd` may change what these packages contain.

@@ -12,7 +12,7 @@ from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, SetVariable, Shell, UnsetVariable
 from ..common.urls import split_endpoint
 from ..load_balancer import local_proxy
-from ..load_balancer.endpoint_change import SWITCHING
+from ..load_balancer.endpoint_record import SWITCHING
 from ..site.facts import endpoint_change, endpoint_of
 from ..site.input_differences import is_local
 from ..site.inputs import CONTROL_PLANE, LB, HostInputs, SiteInputs

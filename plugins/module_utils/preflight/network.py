@@ -14,7 +14,7 @@ from ..common.addresses import LOOPBACKS, Address, Network, is_address, overlap,
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, Shell
 from ..common.urls import host_port
-from ..load_balancer.endpoint_change import SWITCHING
+from ..load_balancer.endpoint_record import SWITCHING
 from ..load_balancer.vip import interface_for, vrid
 from ..site.address_candidates import candidates, choose_one
 from ..site.endpoint_host import MOVE_ENDPOINT

@@ -11,8 +11,9 @@ from dataclasses import replace
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, NextStep, SetVariable, Shell
-from ..host.software_origin import RUNTIME_PACKAGES
-from ..releases.download_sources import PACKAGES, files_of
+from ..host.other_tools import RUNTIME_PACKAGES
+from ..releases.download_list import files_of
+from ..releases.download_sources import PACKAGES
 from ..releases.versions import RELEASES
 from ..reset.owned import UNIT_FILES
 from ..site.facts import NodeInfo

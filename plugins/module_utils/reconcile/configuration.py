@@ -21,7 +21,8 @@ from ..common.x509 import comparable_name
 from ..host.delivered import RESOLVED_CONF
 from ..host.kubeadm_files import command_line, first_container, parse_document
 from ..kubeadm.components import FILES_VOLUME, OWNED_VOLUMES
-from ..site.running_settings import API, ETCD, SECTIONS, extra_args, flags_of
+from ..site.running_settings import ETCD, extra_args
+from ..site.setting_documents import API, SECTIONS, flags_of
 from ..site.stored_settings import differing_flags, flags_to_store, is_etcd_outdated
 
 Document = dict[str, Any]

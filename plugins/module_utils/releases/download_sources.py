@@ -15,8 +15,7 @@ from typing import Any
 from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.version import parse_version
 from ..errors import InputError
-from .checksums import CHECKSUMS
-from .versions import containerd_for, release_for, release_series
+from .versions import release_for, release_series
 
 ARCHITECTURES = ("amd64", "arm64")
 NODES = ("control_plane", "worker")
@@ -118,45 +117,6 @@ def version_of(component: str, kube_version: str) -> str:
 def mirrored(url: str, base: str) -> str:
     """The file's URL on a mirror: the base URL followed by the upstream host and path."""
     return f"{base.rstrip('/')}/{url.split('://', 1)[1]}" if base else url
-
-
-def files_of(
-    kube_version: str,
-    arch: str,
-    roles: Sequence[str],
-    *,
-    base: str = "",
-    checksums: Mapping[str, str] | None = None,
-    packaged: bool = False,
-    family: str = "",
-    containerd: str = "",
-) -> list[dict[str, Any]]:
-    """The files that hosts with these roles download, in the format of the release_files module.
-
-    base: a mirror's URL, or "" for upstream.
-    checksums: SHA-256 sums by upstream URL, which take precedence over the table.
-    packaged: skip files that the Kubernetes packages provide.
-    family: the hosts' OS family, if they all have the same one.
-    containerd: its version, or "" for the release's own.
-
-    If no checksum is known, sha256 is "" and sums_urls lists where to fetch it.
-    """
-    if arch not in ARCHITECTURES:
-        raise InputError("There are no releases for this architecture", found=arch, next_step="Use amd64 or arm64")
-    known = {**CHECKSUMS, **(checksums or {})}
-    packaged = packaged and uses_packages(roles)
-    needed = [one for one in PUBLICATIONS if set(one.roles) & set(roles) and not (packaged and one.packaged)]
-    static = "static-" if family in STATIC_FAMILIES else ""
-    versions = {one.component: version_of(one.component, kube_version) for one in needed}
-    versions["containerd"] = containerd_for(kube_version, containerd)
-    rows = [_row(one, versions[one.component], {"arch": arch, "static": static}, base, known) for one in needed]
-    for row in rows:
-        row["members"] = {
-            member: install
-            for member, install in row["members"].items()
-            if set(row["narrow"].get(install, roles)) & set(roles)
-        }
-    return rows
 
 
 def _row(

@@ -13,7 +13,7 @@ from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playb
 from ..common.x509 import same_ca
 from ..etcd.membership_plan import MembershipPlan, quorum_summary
 from ..etcd.quorum import quorum, tolerance
-from ..etcd.split_brain import split_findings
+from ..etcd.split_findings import split_findings
 from ..site import foreign_vip
 from ..site.endpoint_host import MOVE_ENDPOINT
 from ..site.facts import NodeInfo

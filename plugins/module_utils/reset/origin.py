@@ -12,7 +12,7 @@ from ..common import pem
 from ..common.paths import HAPROXY_CA_FILE
 from ..host.facts import read_held_packages, read_version_locks
 from ..host.host import Host
-from ..host.software_origin import RUNTIME_PACKAGES, TOOLS, UNFINISHED_ADOPTION
+from ..host.other_tools import RUNTIME_PACKAGES, TOOLS, UNFINISHED_ADOPTION
 from ..host.source_files import APT_PREFERENCES
 from . import owned
 

@@ -10,9 +10,8 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from ..common import validators as read
 from ..common.findings import Finding, fatal, warning
-from ..common.input_types import as_list
+from ..common.input_types import as_bool, as_list
 from ..common.next_steps import OR, NextStep, SetVariable
 
 CONFIG_PATH = "/etc/quorum-kubeadm/etcd-backup.json"
@@ -33,7 +32,7 @@ LOCATION = ("type", "host", "endpoint", "bucket", "path")
 def _truth(value: Any, default: bool) -> bool:
     """Invalid values are reported by the validation of all variables."""
     try:
-        return bool(read.truth(value))
+        return as_bool(value)
     except ValueError:
         return default
 

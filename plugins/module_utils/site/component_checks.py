@@ -21,7 +21,8 @@ from ..kube.kubeconfig import load_yaml
 from ..kubeadm import components
 from ..kubeadm.component_files import ROOT, WITH_FILES, directory
 from ..kubeadm.tolerations import FLAGS as TOLERATION_FLAGS
-from .running_settings import API, MANAGER, SCHEDULER, SECTIONS, SettingProblem, extra_args
+from .running_settings import SettingProblem, extra_args
+from .setting_documents import API, MANAGER, SCHEDULER, SECTIONS
 
 ARGS = "kube_control_plane_api_server_args"
 CERTIFICATES = (

@@ -17,7 +17,7 @@ from ..common.host_choice import best_host
 from ..common.next_steps import THEN_RERUN, NextStep, Playbook
 from ..common.x509 import same_ca
 from ..etcd.cluster_status import EtcdStatus, client_url, peer_url
-from ..etcd.split_brain import split_findings
+from ..etcd.split_findings import split_findings
 from ..host.damaged_files import ETCD_CA
 from .etcd_actions import (
     BOOTSTRAP,

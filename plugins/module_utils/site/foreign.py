@@ -14,14 +14,8 @@ from dataclasses import dataclass
 from ..common.findings import Finding, fatal
 from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, RemoveHost, Rerun, Shell
 from ..host.operations import ADOPTION
-from ..host.software_origin import (
-    ETCD_UNIT,
-    KUBEADM,
-    KUBELET_UNIT,
-    OtherTool,
-    SoftwareOrigin,
-    foreign_reason,
-)
+from ..host.other_tools import OtherTool
+from ..host.software_origin import ETCD_UNIT, KUBEADM, KUBELET_UNIT, SoftwareOrigin, foreign_reason
 from .facts import KubernetesFacts, NodeInfo
 from .inputs import CONTROL_PLANE, ETCD, WORKER
 

@@ -22,7 +22,8 @@ from ..kubeadm.tolerations import is_inherited
 from ..pod_network.flannel import DEFAULT_PORT
 from . import setting_values as values
 from .foreign import OWN_FLAG
-from .running_settings import API, MANAGER, SECTIONS, ControlPlaneSettings, extra_args, has_volume
+from .running_settings import ControlPlaneSettings, extra_args, has_volume
+from .setting_documents import API, MANAGER, SECTIONS
 
 ENCRYPTION_FLAG = "encryption-provider-config"
 # In the API server's certificate, the cluster's DNS domain follows this prefix.

@@ -17,7 +17,8 @@ from ..common.next_steps import CONTROLLER, NextStep, Playbook, SetVariable, She
 from . import input_differences as differences
 from . import proxy_differences
 from .component_findings import component_findings
-from .running_settings import API, ETCD, MANAGER, SCHEDULER, ControlPlaneSettings
+from .running_settings import ETCD, ControlPlaneSettings
+from .setting_documents import API, MANAGER, SCHEDULER
 
 SITE, ROLLING_RESTART, UPGRADE, RENEW = "site", "rolling_restart", "upgrade", "renew_certificates"
 MIGRATE, ENCRYPT, ENDPOINT = "migrate_cni", "enable_encryption", "change_endpoint"

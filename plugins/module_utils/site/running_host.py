@@ -21,7 +21,7 @@ from ..host.kubernetes import yaml_scalar
 from ..host.network_probes import API_TIMEOUT, BackgroundProbes
 from ..kube.client import KubeApi, open_api
 from ..kube.kubeconfig import load_yaml
-from .running_settings import API, flags_of, without_secrets
+from .setting_documents import API, flags_of, without_secrets
 
 ADMIN = "/etc/kubernetes/admin.conf"
 API_CERTIFICATE = "/etc/kubernetes/pki/apiserver.crt"

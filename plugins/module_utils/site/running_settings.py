@@ -5,19 +5,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
 from ..common.flag_values import by_name
-from ..common.secret_names import SECRET_FIELDS, Secrecy, is_secret
 from ..common.unchecked import items, mapping, number, rows
+from .setting_documents import API, SECTIONS, Document, flags_of
 
-API, MANAGER, SCHEDULER = "kube-apiserver", "kube-controller-manager", "kube-scheduler"
 ETCD = "etcd"
-# The part of a ClusterConfiguration that has the component's flags.
-SECTIONS = {API: "apiServer", MANAGER: "controllerManager", SCHEDULER: "scheduler"}
-Document = Mapping[str, Any]
 
 
 @dataclass(frozen=True)
@@ -94,27 +90,6 @@ class RunningSettings:
 class ControlPlaneSettings:
     running: RunningSettings
     desired: DesiredSettings
-
-
-def flags_of(words: Iterable[str] | None) -> dict[str, str]:
-    """The flags of a command line, without their dashes. Secret flags lose their value."""
-    pairs = (word.lstrip("-").partition("=") for word in words or () if word.startswith("-"))
-    return by_name([(name, value) for name, _equals, value in pairs])
-
-
-def without_secrets(document: Document) -> dict[str, Any]:
-    """A kubeadm document without values that may be secret."""
-    cleared = {name: None if name in (*SECRET_FIELDS, "patches") else value for name, value in document.items()}
-    for section in SECTIONS.values():
-        part = mapping(document.get(section))
-        if isinstance(part.get("extraArgs"), (list, tuple)):
-            cleared[section] = {**part, "extraArgs": [_without_secret(one) for one in part["extraArgs"]]}
-    return cleared
-
-
-def _without_secret(flag: Any) -> Any:
-    name, value = (str(mapping(flag).get(key, "")) for key in ("name", "value"))
-    return {**flag, "value": ""} if is_secret(f"--{name}", value, Secrecy.LIKELY) else flag
 
 
 def extra_args(cluster: Document, component: str) -> dict[str, str]:

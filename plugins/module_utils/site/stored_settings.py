@@ -14,7 +14,8 @@ from ..kubeadm import components, tolerations
 from ..kubeadm.component_files import directory
 from .foreign import OWN_FLAG
 from .input_differences import ENCRYPTION_FLAG
-from .running_settings import API, ETCD, SECTIONS, ControlPlaneSettings, Document, extra_args
+from .running_settings import ETCD, ControlPlaneSettings, extra_args
+from .setting_documents import API, SECTIONS, Document
 
 Flags = Mapping[str, str]
 # adopt stores these before it regenerates a manifest.

@@ -10,14 +10,11 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..errors import CommandError, InputError
-from ..host.file_cache import FileCache, json_object, write_json
+from ..host.file_cache import json_object, write_json
 from ..host.file_specs import check_path
 from ..host.host import Host
-from ..host.kubernetes import BUNDLE_STATE
 from .bundle import ImageArchive, parse_bundle
-from .bundle_files import verify_sources
 from .containerd import NAMESPACE, Containerd, ContainerdImage
-from .image_files import ImageKeeper, keep_images
 
 STATE = "/var/lib/quorum-kubeadm/images.json"
 RECORDED_ARCHIVES = 20
@@ -109,23 +106,3 @@ def plan_import(
         host, Containerd(host, ctr, params["namespace"], params["timeout"], absent_is_empty=not effects)
     )
     return store, archives, store.plan(archives)
-
-
-def import_images(host: Host, params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
-    """Compare the images, verify the archives to import, then import, pin and sync them."""
-    store, archives, plan = plan_import(host, params, effects=effects)
-    source, keeper, digests = check_path(params["source"]), ImageKeeper(host, store.containerd), plan.present
-    cache = FileCache(host, BUNDLE_STATE)
-    verify_sources(cache, source, {archive.path: archive.sha256 for archive in plan.imports})
-    if effects:
-        cache.save()
-        if plan.imports:
-            keeper.before_unpacking()
-        digests = store.apply(plan, source, archives, unpack=params["unpack"])
-    steps = plan.steps() + (keep_images(keeper, digests, effects=effects) if params["unpack"] else [])
-    return {
-        "changed": bool(steps),
-        "imported": [archive.path for archive in plan.imports],
-        "refs": sorted(ref for archive in archives for ref in archive.refs),
-        "steps": steps,
-    }

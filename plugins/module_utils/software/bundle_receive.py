@@ -8,20 +8,16 @@ from __future__ import annotations
 import os
 import shutil
 from collections.abc import Sequence
-from typing import Any
 
 from ..common.next_steps import NextStep, Rerun
-from ..common.proxies import Proxy
 from ..errors import InputError, RefusedError
 from ..host.atomic_write import make_folders, move, sync_files, write_file
 from ..host.file_cache import FileCache, file_sha256
 from ..host.file_specs import check_path
 from ..host.host import Host
 from ..host.kubernetes import BUNDLE_STATE
-from .bundle import Bundle, check_bundle, parse_bundle
-from .downloads import Download
-from .fetch import RESERVE_BYTES, Fetcher
-from .http_fetch import HttpOpener
+from .bundle import Bundle, parse_bundle
+from .downloads import RESERVE_BYTES
 
 MANIFEST = "manifest.json"
 
@@ -86,18 +82,6 @@ class BundleReceiver:
             move(temporary, target)
             self.cache.put(f"{self.dest}/{path}", sha256=actual)
 
-    def fetch(self, urls: Sequence[str], missing: Sequence[str], roles: list[str]) -> int:
-        """Download the missing parts from other hosts. Returns the number of bytes."""
-        parts = self.needed(roles)
-        downloads = [
-            Download(path, tuple(f"{url.rstrip('/')}/{path}" for url in urls), *parts[path]) for path in missing
-        ]
-        # The sources are other cluster hosts, so bypass any proxy.
-        fetched = Fetcher(HttpOpener(proxy=Proxy("")), self.host.real(self.dest)).fetch(downloads)
-        for item in downloads:
-            self.cache.put(f"{self.dest}/{item.path}", sha256=item.sha256)
-        return sum(one.received for one in fetched)
-
     def write_manifest(self) -> None:
         """Write the manifest. This is the last step, so a bundle with a manifest is complete."""
         real = self.host.real(f"{self.dest}/{MANIFEST}")
@@ -109,24 +93,3 @@ class BundleReceiver:
             return self.cache.sha256(f"{self.dest}/{path}")
         except OSError:
             return ""
-
-
-def receive_bundle(host: Host, params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
-    """Store transferred files or download missing ones, then write the manifest. Returns what is still missing."""
-    receiver = BundleReceiver(host, params["dest"], params["manifest"])
-    check_bundle(receiver.bundle, params["dest"], params["kube_version"], os.uname().machine)
-    roles, received = params["roles"], 0
-    if effects and params["incoming"]:
-        receiver.store_incoming(params["incoming"])
-    missing = receiver.missing(roles)
-    steps = [f"receive {path}" for path in missing]
-    receiver.require_space(missing, roles)
-    if effects and missing and params["urls"]:
-        received = receiver.fetch(params["urls"], missing, roles)
-        missing = receiver.missing(roles)
-    changed = bool(steps or params["incoming"]) or not receiver.has_manifest()
-    if effects and not missing and not receiver.has_manifest():
-        receiver.write_manifest()
-    if effects:
-        receiver.cache.save()
-    return {"changed": changed, "missing": missing, "steps": steps, "bytes": received}

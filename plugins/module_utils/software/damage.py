@@ -17,8 +17,8 @@ from .binaries import damaged_binaries
 from .bundle import parse_bundle
 from .containerd import Containerd
 from .image_files import ImageKeeper
+from .image_pulls import digests_of
 from .packaged_files import OWNERS
-from .release_images import digests_of
 
 BINARY_FOLDERS = ("/usr/bin/", "/opt/cni/bin/")
 IMAGE_RECEIPTS = ("kube_bundle_images", "kube_bundle_pulls")

@@ -147,3 +147,12 @@ def check_content(item: Download, span: ContentRange, size: int, sha256: str) ->
         # The part from an earlier run may belong to another version of the file, so download it again from the start.
         found = f"expected SHA-256 {item.sha256}, found {sha256} ({size} bytes)"
         raise UnusableAnswerError(found, retry=span.start > 0, keep_part=False)
+
+
+class Opener(Protocol):
+    def open(self, url: str, offset: int) -> Any:
+        """A context manager that yields an HttpAnswer."""
+
+
+# Free space that is needed in addition to the downloads.
+RESERVE_BYTES = 64 * 1024 * 1024

@@ -20,8 +20,16 @@ from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import RefusedError, UnreachableError
 from ..host.atomic_write import flushing_stream, make_folders, move, sync_path
 from ..host.file_cache import file_sha256
-from .downloads import Download, UnusableAnswerError, check_answer, check_content, checksum_in, partial_path
-from .http_fetch import Opener
+from .downloads import (
+    RESERVE_BYTES,
+    Download,
+    Opener,
+    UnusableAnswerError,
+    check_answer,
+    check_content,
+    checksum_in,
+    partial_path,
+)
 
 BLOCK = 256 * 1024
 # Attempts for each URL. Each continues where the last one stopped.
@@ -29,8 +37,6 @@ ATTEMPTS = 3
 PAUSE = 1.0
 PARALLEL = 4
 SUMS_LIMIT = 1 << 20
-# Free space that is needed in addition to the downloads.
-RESERVE_BYTES = 64 * 1024 * 1024
 
 Progress = Optional[Callable[[Download, int], None]]
 

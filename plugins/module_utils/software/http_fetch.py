@@ -13,7 +13,7 @@ import sys
 import urllib.request
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import Any, Protocol
+from typing import Any
 from urllib.error import HTTPError
 from urllib.parse import urlsplit
 
@@ -26,11 +26,6 @@ from .downloads import HttpAnswer
 AGENT = "quorum.kubeadm"
 # Timeout for each read. There is no limit for the whole download.
 SILENCE_SECONDS = 20.0
-
-
-class Opener(Protocol):
-    def open(self, url: str, offset: int) -> Any:
-        """A context manager that yields an HttpAnswer."""
 
 
 class _UrllibAnswer:

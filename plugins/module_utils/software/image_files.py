@@ -17,39 +17,20 @@ import os
 import tarfile
 import zlib
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass
 
 from ..common.next_steps import THEN_RERUN, NextStep, Shell
 from ..errors import CommandError
 from ..host.atomic_write import sync_files, sync_trees
-from ..host.file_cache import file_sha256, json_object, write_json
+from ..host.file_cache import file_sha256
 from ..host.host import Host
 from .bundle import MACHINES
 from .containerd import Containerd
 from .image_layers import damaged_entries, is_readable, repair_entries
+from .image_records import ImageRecords, UnpackedLayer
 
-STATE = "/var/lib/quorum-kubeadm/synced-images.json"
 # A read-only check's results. The files may not be on disk yet, so these are valid only until the next boot.
 CHECKED = "/run/quorum-kubeadm/checked-images.json"
-BLOBS = "io.containerd.content.v1.content/blobs"
-# A record notices later changes to this many of an image's largest files, which are its binaries.
-WATCHED_FILES = 20
-RECORDED_IMAGES = 200
 UNREADABLE = (OSError, EOFError, tarfile.TarError, zlib.error)
-
-
-@dataclass(frozen=True)
-class UnpackedLayer:
-    """An unpacked layer. chain: the name of its snapshot. digest: that of its archive."""
-
-    chain: str
-    digest: str
-    folder: str
-
-    @property
-    def blob(self) -> str:
-        """The archive's path. The folder is ROOT/PLUGIN/snapshots/NUMBER/fs."""
-        return os.path.join(self.folder.rsplit("/", 4)[0], BLOBS, *self.digest.split(":"))
 
 
 def chain_ids(diff_ids: list[str]) -> list[str]:
@@ -78,41 +59,6 @@ def read_layers(containerd: Containerd, digest: str, *, unpack: bool) -> list[Un
         containerd.unpack(digest)
         folders = containerd.snapshot_folders(chains[-1])
     return [UnpackedLayer(*row) for row in zip(chains, blobs, folders)]
-
-
-def _identity(path: str) -> list[int] | None:
-    """Unlike the modification time, the change time does not come from the archive, so it differs for each copy."""
-    try:
-        info = os.lstat(path)
-    except OSError:
-        return None
-    return [info.st_size, info.st_ctime_ns]
-
-
-def _watched(layers: list[UnpackedLayer]) -> dict[str, list[int] | None]:
-    walks = [step for layer in layers for step in os.walk(layer.folder)]
-    paths = [f"{folder}/{name}" for folder, _folders, names in walks for name in names]
-    files = {path: _identity(path) for path in paths}
-    largest = sorted(files, key=lambda path: files[path] or [], reverse=True)[:WATCHED_FILES]
-    return {path: files[path] for path in largest}
-
-
-class ImageRecords:
-    """The images that were intact, by digest, each with the identities of its largest files."""
-
-    def __init__(self, host: Host, path: str = STATE) -> None:
-        self.host = host
-        self.path = path
-        self.images = json_object(host.read_text(path))
-
-    def has(self, digest: str) -> bool:
-        files = self.images.get(digest)
-        return isinstance(files, dict) and all(_identity(path) == known for path, known in files.items())
-
-    def add(self, digest: str, layers: list[UnpackedLayer]) -> None:
-        self.images.pop(digest, None)
-        self.images[digest] = _watched(layers)
-        write_json(self.host, self.path, dict(list(self.images.items())[-RECORDED_IMAGES:]))
 
 
 class ImageKeeper:

@@ -9,6 +9,7 @@ would take longer than the checks themselves. So each function imports only what
 
 from __future__ import annotations
 
+import os
 import time
 from typing import Any
 
@@ -37,16 +38,17 @@ def bundle_images(host: Host, params: dict[str, Any]) -> list[str]:
 
 def _unsynced(host: Host, digests: dict[str, str]) -> list[str]:
     """Comparing an image with its archives takes seconds, so that is left to the module, which records the result."""
-    from .image_files import ImageRecords  # noqa: PLC0415 - see above
+    from .image_records import ImageRecords  # noqa: PLC0415 - see above
 
     records = ImageRecords(host)
     return [f"check {ref}" for ref, digest in digests.items() if not records.has(digest)]
 
 
 def release_files(host: Host, params: dict[str, Any]) -> list[str]:
-    from .release_files import fetch_release_files  # noqa: PLC0415 - see above
+    from .release_files import ReleaseStore, needed_files  # noqa: PLC0415 - see above
 
-    return list(fetch_release_files(host, params, None, effects=False)["steps"])
+    missing = ReleaseStore(host, params["dest"]).missing(needed_files(host, params), params["kube_version"])
+    return [f"fetch {file.download.path}" for file in missing]
 
 
 def release_packages(host: Host, params: dict[str, Any]) -> list[str]:
@@ -64,17 +66,20 @@ def release_packages(host: Host, params: dict[str, Any]) -> list[str]:
 
 def release_images(host: Host, params: dict[str, Any]) -> list[str]:
     from .containerd import Containerd  # noqa: PLC0415 - see above
-    from .release_images import digests_of, plan_pulls  # noqa: PLC0415 - see above
+    from .image_pulls import digests_of, plan_pulls  # noqa: PLC0415 - see above
 
     images = Containerd(host, check_path(params["ctr"]), "k8s.io", params["timeout"]).images()
     return plan_pulls(params["refs"], images).steps() + _unsynced(host, digests_of(params["refs"], images))
 
 
 def bundle_receive(host: Host, params: dict[str, Any]) -> list[str]:
-    from .bundle_receive import receive_bundle  # noqa: PLC0415 - see above
+    from .bundle import check_bundle  # noqa: PLC0415 - see above
+    from .bundle_receive import BundleReceiver  # noqa: PLC0415 - see above
 
-    result = receive_bundle(host, params, effects=False)
-    return list(result["steps"]) + (["write the manifest"] if result["changed"] else [])
+    receiver = BundleReceiver(host, params["dest"], params["manifest"])
+    check_bundle(receiver.bundle, params["dest"], params["kube_version"], os.uname().machine)
+    steps = [f"receive {path}" for path in receiver.missing(params["roles"])]
+    return steps + (["write the manifest"] if params["incoming"] or not receiver.has_manifest() else [])
 
 
 PLANNERS = {

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Download a release's files to a host, unpack them, and write a manifest in the bundle format.
+"""A directory on a host with a release's binaries, and a manifest in the bundle format.
 
 This way, binaries are installed by the same code regardless of where they come from.
 """
@@ -10,23 +10,17 @@ from __future__ import annotations
 
 import json
 import os
-import shutil
-import tarfile
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..common.next_steps import NextStep, Rerun
-from ..errors import InputError
-from ..host.atomic_write import make_folders, new_file, write_file
+from ..host.atomic_write import write_file
 from ..host.file_cache import FileCache, json_object
 from ..host.file_specs import check_path
 from ..host.host import Host
 from ..host.kubernetes import BUNDLE_STATE
 from .bundle import FORMAT
 from .downloads import Download, parse_downloads
-from .fetch import FetchedFile, Fetcher, Progress
-from .http_fetch import Opener
 from .packaged_files import packaged_paths
 
 MANIFEST = "manifest.json"
@@ -48,7 +42,7 @@ class ReleaseFile:
 
 
 def parse_release_files(rows: Sequence[Mapping[str, Any]]) -> list[ReleaseFile]:
-    """Parse rows from releases/download_sources.files_of."""
+    """Parse rows from releases/download_list.files_of."""
     files = []
     for row, download in zip(rows, parse_downloads([_as_download(row) for row in rows])):
         install = str(row.get("install") or "")
@@ -94,18 +88,6 @@ class ReleaseStore:
         # Published files never change, so without a known checksum the name is enough.
         return download.path in sources and download.sha256 in ("", sources[download.path])
 
-    def fetch(self, opener: Opener, missing: Sequence[ReleaseFile], progress: Progress = None) -> list[FetchedFile]:
-        """Download the missing files, then unpack them."""
-        real = self.host.real(self.directory)
-        fetched = Fetcher(opener, real, progress=progress).fetch([one.download for one in missing])
-        for one in missing:
-            if one.download.unpack:
-                unpack(os.path.join(real, one.download.path), real, one.download.unpack)
-                os.unlink(os.path.join(real, one.download.path))
-            for path in one.programs:
-                os.chmod(os.path.join(real, path), MODE)
-        return fetched
-
     def manifest(self, files: Sequence[ReleaseFile], kube_version: str, arch: str) -> dict[str, Any]:
         """The manifest of the downloaded binaries, in the bundle format."""
         return {
@@ -143,57 +125,8 @@ class ReleaseStore:
             return ""
 
 
-def unpack(archive: str, directory: str, members: Mapping[str, str]) -> None:
-    """Extract only these members from an archive. They must be regular files."""
-    left = dict(members)
-    try:
-        with tarfile.open(archive) as tar:
-            for entry in tar:
-                target = left.get(entry.name.removeprefix("./"))
-                # A link in an archive could point to any path.
-                stream = tar.extractfile(entry) if target and entry.isreg() else None
-                if target and stream:
-                    _write(stream, os.path.join(directory, target))
-                    del left[entry.name.removeprefix("./")]
-    except (tarfile.TarError, EOFError, OSError, ValueError) as exc:
-        raise InputError(
-            "An archive cannot be read", where=archive, found=str(exc), next_step=NextStep(Rerun())
-        ) from exc
-    if left:
-        raise InputError(
-            "An archive is missing files that the release should contain",
-            where=archive,
-            found=f"no {', '.join(sorted(left))}",
-            next_step="Report this as a bug in the collection",
-        )
-
-
-def _write(stream: Any, path: str) -> None:
-    make_folders(os.path.dirname(path))
-    with new_file(path, MODE) as target:
-        shutil.copyfileobj(stream, target, 1 << 20)
-
-
-def _without_packaged(host: Host, files: Sequence[ReleaseFile], kube_version: str) -> list[ReleaseFile]:
-    kept = packaged_paths(host, [path for file in files for path in file.programs.values()], kube_version)
+def needed_files(host: Host, params: Mapping[str, Any]) -> list[ReleaseFile]:
+    """The files of a release_files call, without those whose binaries come from packages."""
+    files = parse_release_files(params["files"])
+    kept = packaged_paths(host, [path for file in files for path in file.programs.values()], params["kube_version"])
     return [file for file in files if not kept.issuperset(file.programs.values())]
-
-
-def fetch_release_files(
-    host: Host, params: Mapping[str, Any], opener: Opener | None, *, effects: bool
-) -> dict[str, Any]:
-    """Download and unpack missing files, and write the manifest. Without an opener or effects, only compare."""
-    files = _without_packaged(host, parse_release_files(params["files"]), params["kube_version"])
-    store = ReleaseStore(host, params["dest"])
-    missing = store.missing(files, params["kube_version"])
-    fetched = store.fetch(opener, missing) if effects and missing and opener else []
-    if fetched:
-        store.write({**store.manifest(files, params["kube_version"], params["arch"]), "keeps_packages": True})
-    return {
-        "changed": bool(missing),
-        "steps": [f"fetch {one.download.path}" for one in missing],
-        "fetched": [
-            {"path": one.path, "url": one.url, "bytes": one.received, "seconds": one.seconds} for one in fetched
-        ],
-        "bytes": sum(one.received for one in fetched),
-    }

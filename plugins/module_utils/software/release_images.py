@@ -8,18 +8,17 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
 from typing import Any
 
 from ..common import polling
 from ..common.next_steps import NextStep, Rerun
-from ..errors import InputError, KubeadmError, UnreachableError
+from ..errors import KubeadmError, UnreachableError
 from ..host.file_specs import check_path
 from ..host.host import Host
 from ..host.source_files import CERTS_D
-from .bundle import REF
-from .containerd import Containerd, ContainerdImage
+from .containerd import Containerd
 from .image_files import ImageKeeper, keep_images
+from .image_pulls import PullPlan, digests_of, plan_pulls
 
 PARALLEL = 3
 CTR, PULL_SECONDS = "/usr/bin/ctr", 300.0
@@ -27,26 +26,6 @@ CTR, PULL_SECONDS = "/usr/bin/ctr", 300.0
 PAUSES = (2.0, 8.0)
 # Another attempt would fail in the same way, or has already taken the whole timeout.
 FINAL_ERRORS = (": not found", "401 Unauthorized", "403 Forbidden", "pull access denied", "x509:", "exit status 124")
-
-
-@dataclass(frozen=True)
-class PullPlan:
-    """Images to pull, and existing images to pin."""
-
-    pulls: tuple[str, ...]
-    pins: tuple[str, ...]
-
-    def steps(self) -> list[str]:
-        return [f"pull {ref}" for ref in self.pulls] + [f"pin {ref}" for ref in self.pins]
-
-
-def plan_pulls(refs: list[str], images: dict[str, ContainerdImage]) -> PullPlan:
-    """Existing images are not pulled again, because the tags of releases never change."""
-    bad = [ref for ref in refs if not REF.fullmatch(ref)]
-    if bad:
-        raise InputError("Invalid image references", found=", ".join(bad)[:300], next_step="Correct `refs`")
-    missing = tuple(ref for ref in refs if ref not in images)
-    return PullPlan(missing, tuple(ref for ref in refs if ref in images and not images[ref].pinned))
 
 
 def pull_images(
@@ -81,11 +60,6 @@ def pull_images(
         containerd.pin(ref)
     pulled = list(plan.pulls) if effects else []
     return {"changed": bool(steps), "pulled": pulled, "steps": steps, "unavailable": list(errors)}
-
-
-def digests_of(refs: list[str], images: dict[str, ContainerdImage]) -> dict[str, str]:
-    """The digests of those images that exist, by reference."""
-    return {ref: images[ref].digest for ref in refs if ref in images}
 
 
 def pull_if_missing(host: Host, ref: str) -> str:

@@ -22,7 +22,7 @@ from ..host.files import Files
 from ..host.host import Host, Result
 from ..host.package_manager import INSTALL_SECONDS, WAIT_STEP, is_locked, last_lines, refresh_lists, run_unlocked
 from ..host.package_transactions import PackageTransactions, is_interrupted
-from .http_fetch import Opener
+from .downloads import Opener
 from .other_sources import hold, read_held, switched_off
 from .package_repository import MANAGERS, Repository, parse_repository
 from .packaged_files import damaged_packages, installed_version, overwritten_packages

@@ -20,7 +20,7 @@ from ..common.times import in_utc
 from ..errors import InputError, KubeadmError, UnreachableError
 from ..releases.download_sources import REPOSITORY, repository_of
 from ..releases.versions import newest_version
-from .http_fetch import Opener
+from .downloads import Opener
 from .openpgp import OpenPgpKey, armor, normal_fingerprint, read_keys, select_keys
 
 KEY_LIMIT = 1 << 20

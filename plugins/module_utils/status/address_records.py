@@ -12,8 +12,8 @@ from urllib.parse import urlsplit
 
 from ..common import paths
 from ..common.addresses import is_address, parse_address, split
+from ..common.host_timeouts import scaled
 from ..common.paths import ADMIN_CONF
-from ..common.timeouts import scaled
 from ..common.urls import https_url, split_endpoint
 from ..errors import KubeadmError
 from ..etcd.client import EtcdApi, tls_transport

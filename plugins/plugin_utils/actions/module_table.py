@@ -27,6 +27,8 @@ READS = {
     "etcd_info",
     "host_profile_info",
     "machine_info",
+    "node_health_info",
+    "node_plan_info",
     "support_info",
     "thanos_bucket",
     "thanos_info",

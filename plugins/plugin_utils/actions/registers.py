@@ -59,14 +59,12 @@ DIFF_ROLES = {
 
 VERIFY_FACTS = "__kube_verify_node"
 BACKUP_STATUS = "__etcd_backup_seen"
-VERIFY_CERTIFICATES = "__kube_verify_certificates"
 VERIFY_PROFILE = "__kube_verify_profile"
 VERIFY_BALANCER = "__kube_verify_balancer"
 # Newest first.
 LATEST_FACTS = (VERIFY_FACTS, PREFLIGHT_FACTS)
 
 STATUS_FACTS = "__status_node"
-STATUS_CERTIFICATES = "__status_certificates"
 STATUS_BACKUP = "__status_backup"
 STATUS_REPORT = "__status_report"
 SUPPORT_PART = "__support_part"

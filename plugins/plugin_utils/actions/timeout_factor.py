@@ -11,6 +11,7 @@ from typing import Any
 from ansible.errors import AnsibleActionFail
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import timeouts
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_timeouts import ENVIRONMENT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import OldNamesAction
 
@@ -29,7 +30,7 @@ class TimeoutsAction(OldNamesAction):
         except InputError as exc:
             raise AnsibleActionFail(str(exc)) from None
         if self.timeout_factor > 1:
-            own = {timeouts.ENVIRONMENT: str(self.timeout_factor)}
+            own = {ENVIRONMENT: str(self.timeout_factor)}
             given = self._task.environment or []
             layers = given if isinstance(given, list) else [given]
             self._task.environment = layers if own in layers else [*layers, own]

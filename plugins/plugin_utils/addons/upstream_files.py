@@ -23,7 +23,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.manifest import load_manifest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_archive import BundleArchive, open_archive
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import Opener
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import Opener
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software import helm
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.bundle_cache import BundleCache
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.published_file import (

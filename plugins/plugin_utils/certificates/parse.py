@@ -38,6 +38,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.certif
     UNKNOWN,
     YES,
     CertificateStatus,
+    metrics,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import (
     CA,
@@ -45,6 +46,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.invent
     LEAF,
     MEMORY,
     CertificateLocation,
+    certificate_locations,
+    reported_roles,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 
@@ -228,3 +231,11 @@ def normalized_name(name: str) -> str:
         return str(ipaddress.ip_address(name))
     except ValueError:
         return name
+
+
+def parse_files(options: Mapping[str, Any], files: list[dict[str, Any]], now: datetime) -> dict[str, Any]:
+    """The result of certificate_info, from its options and from what the host has read."""
+    parser = CertificateParser(options["name"], (options["name"], options["address"]), options["api_names"], now)
+    roles = reported_roles(options["roles"], [file["name"] for file in files])
+    certificates = parser.read(certificate_locations(roles, options["api_port"]), files)
+    return {"certificates": [certificate.result() for certificate in certificates], "metrics": metrics(certificates)}

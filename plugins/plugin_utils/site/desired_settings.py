@@ -15,8 +15,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.validators i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import without_secrets
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import ETCD, PLANES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.setting_documents import without_secrets
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import component_settings
 

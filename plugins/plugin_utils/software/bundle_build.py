@@ -19,6 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.software import HOST_PACKAGES, LB_PACKAGES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources, pod_networks, versions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_archive import (
     MANIFEST,
     SBOM,
@@ -26,9 +27,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_arc
     pack,
     sbom,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import Download, UnusableAnswerError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import (
+    Download,
+    Opener,
+    UnusableAnswerError,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.fetch import published_sum, size_of
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import Opener
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_fetch import download
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_files import (
     ReleaseFile,
     ReleaseStore,
@@ -81,7 +86,7 @@ class BundleBuilder:
         self.version, self.arch = str(params["kube_version"]), str(params["arch"])
         self.work = os.path.join(str(params["work"]), f"{self.version}-{self.arch}")
         containerd = str(params.get("containerd") or "")
-        rows = download_sources.files_of(
+        rows = files_of(
             self.version, self.arch, ROLES, base=params["base"], checksums=params["checksums"], containerd=containerd
         )
         self.wanted: list[ReleaseFile] = parse_release_files(rows)
@@ -135,7 +140,7 @@ class BundleBuilder:
         if missing:
             sizes = sum(size_of(self.opener, one.download) for one in missing)
             self.display(f"bundle: {len(missing)} files to fetch, {sizes >> 20} MiB")
-            store.fetch(self.opener, missing, DownloadProgress(self.display, sizes))
+            download(store, self.opener, missing, DownloadProgress(self.display, sizes))
         manifest = store.manifest(self.wanted, self.version, self.arch)
         store.write(manifest)
         addon_files = upstream_files.copy_to_bundle(self.addons, self.sources, self._path(""), self.opener)

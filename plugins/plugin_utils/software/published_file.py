@@ -17,9 +17,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache import file_sha256
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_sources import mirrored
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.cleartext import cleartext_logins
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import Download
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import Download, Opener
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.fetch import Fetcher
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener, Opener
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.bundle_cache import cache_directory
 
 # The variables that configure download locations and credentials.

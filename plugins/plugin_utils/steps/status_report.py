@@ -43,7 +43,6 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_result
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
     STATUS_BACKUP,
-    STATUS_CERTIFICATES,
     STATUS_FACTS,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.table import first_end
@@ -105,7 +104,7 @@ def diagnose(
         "etcd_members": layout["etcd_hosts"],
         "etcd": best_etcd_view(hosts.results),
         "backups": scheduled_backups(names, hostvars),
-        "certificate_register": STATUS_CERTIFICATES,
+        "certificate_register": STATUS_FACTS,
         "diagnosis": "full",
     }
     rows, notes = verify_report.check_cluster(inputs, hosts)
@@ -144,7 +143,7 @@ class Step(PlanAction):
             describe_host(name, layout["host_roles"][name], nodes[name], api_nodes.get(name, {}), etcd)
             for name in names
         ]
-        certificates, _missing = certificates_of(names, hostvars, STATUS_CERTIFICATES)
+        certificates, _missing = certificates_of(names, hostvars, STATUS_FACTS)
         expiry = first_end(certificates, datetime.now(timezone.utc)) if certificates else ""
         summary = summarize(hosts, nodes, etcd, rows, expiry=expiry, backup=backup_line(layout, nodes, hostvars))
         if layout.get("local_proxy_url"):

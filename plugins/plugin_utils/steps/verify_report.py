@@ -26,7 +26,7 @@ Options:
     etcd: Registered result of `etcd_info`, even if it failed or was skipped.
     node_register: Name of the variable with the registered result of `node_info` on every host of the play. If there
         are several names, the first one that a host has is used.
-    certificate_register: Name of the variable with the registered result of `certificate_info`. It is optional.
+    certificate_register: Name of the variable whose registered result has `certificates`, if they were read.
         Certificates are checked as in `certificate_report`.
     certificate_warn_days: Warn about certificates that expire within this many days.
     certificate_fail_days: Fail if a certificate expires within this many days.
@@ -83,7 +83,6 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
     LAYOUT,
     PLAYBOOK_OPTIONS,
     VERIFY_BALANCER,
-    VERIFY_CERTIFICATES,
     VERIFY_FACTS,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import table as certificate_table
@@ -117,7 +116,7 @@ SPEC: dict[str, Any] = {
     "addons": {"type": "dict", "default": {}},
     "etcd": {"type": "dict", "required": True},
     "node_register": {"type": "list", "elements": "str", "default": [VERIFY_FACTS]},
-    "certificate_register": {"type": "str", "default": VERIFY_CERTIFICATES},
+    "certificate_register": {"type": "str", "default": VERIFY_FACTS},
     "certificate_warn_days": {"type": "float", "default": 30.0},
     "certificate_fail_days": {"type": "float", "default": 7.0},
     "diagnosis": {"type": "str", "choices": causes.DEPTHS, "default": causes.FULL},

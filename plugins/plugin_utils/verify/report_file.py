@@ -19,6 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_keys im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.atomic_write import write_file
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import unreachable_row
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 
 
@@ -40,9 +41,9 @@ def certificates_of(
     found: list[CertificateStatus] = []
     rows: list[Row] = []
     for name in hosts:
-        result = plain(hostvars[name].get(register) or {})
+        result = result_of(untemplated(hostvars, name), [register])
         if "certificates" in result:
-            found += [parse_certificate(one) for one in result["certificates"]]
+            found += [parse_certificate(certificate) for certificate in plain(result["certificates"])]
         else:
             rows.append(unreachable_row(name, failure_reason(result)))
     return found, rows

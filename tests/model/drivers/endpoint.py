@@ -18,7 +18,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubecon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_endpoint_change
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
-from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import RECORD
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_record import RECORD
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from tests.model import kubeadm, modules, objects
 from tests.model.drivers import site

@@ -12,7 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_sources import PACKAGES, files_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_sources import PACKAGES
 from lab import images, publications, registry
 from lab.debs import Deb
 from lab.kube_packages import KubePackages

@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
 from lab import artifacts, published, settings
 from lab.cache import file_sha256
 from lab.errors import LabError
@@ -47,7 +47,7 @@ def test_bundle_of_the_publishers_files(server: FileServer, tmp_path: Path) -> N
 
 
 def test_a_file_with_another_checksum_is_not_taken(server: FileServer, tmp_path: Path) -> None:
-    (row,) = [row for row in download_sources.files_of(VERSION, "amd64", ("worker",)) if row["component"] == "runc"]
+    (row,) = [row for row in files_of(VERSION, "amd64", ("worker",)) if row["component"] == "runc"]
     server.files["/" + row["urls"][0].split("://")[1]] += b"!"
     with pytest.raises(LabError, match="runc"):
         take(tmp_path / "cache", server, tmp_path)

@@ -16,10 +16,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.balancer i
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import (
-    SWITCHED,
     Endpoint,
     EndpointChange,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_record import SWITCHED
 from tests.unit.endpoint_world import NEW_VIP, OLD, ROLES, host_state, places
 from tests.unit.plays.rehearsal import Call, Rehearsal, serving
 from tests.unit.preflight_world import PLANES, VIP, WORKERS

@@ -21,7 +21,7 @@ TURN = Counter(control_plane_info=4, etcd_gate=2, kube_drain=2, host_config=2, s
 # The first control plane also uploads kubeadm's configuration.
 TURNS = {"cp2": TURN + Counter(kubeadm=1), "cp3": TURN, "cp1": TURN}
 # For the plan, the closing verify and the record.
-CALLS_PER_WORKER = Counter(node_info=3, certificate_info=1)
+CALLS_PER_WORKER = Counter(node_info=3)
 
 
 def cluster_of(folder: Path, hosts: int) -> Rehearsal:

@@ -16,7 +16,7 @@ def test_a_bundle_with_the_first_control_plane_dead_and_the_api_down(tmp_path: P
     report = tmp_path / "status.json"
     assert plays.play("support_bundle", "-e", f"output_file={report}") == 0, plays.output
     assert [call.module for call in plays.calls if call.host == "cp1"] == ["node_info"]
-    reads = {"node_info", "certificate_info", "cluster_verify", "support_collect", "support_archive"}
+    reads = {"node_info", "cluster_verify", "support_collect", "support_archive"}
     assert {call.module for call in plays.calls} == reads
     (check,), (archive,) = plays.of("cluster_verify"), plays.of("support_archive")
     assert (check.host, archive.host, check.arguments["probe_pods"], check.arguments["timeout"]) == (

@@ -17,7 +17,12 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, UnreachableError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import checksums, download_sources, versions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import (
+    checksums,
+    download_list,
+    versions,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_archive import open_archive
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.bundle_build import BundleBuilder, items_table
@@ -59,9 +64,9 @@ json.dump(index, open(path, "w"))
 def server(monkeypatch: pytest.MonkeyPatch) -> Iterator[FileServer]:
     """Serve all release files and their upstream checksum files from one mirror."""
     # The mirror serves dummy files, so the built-in checksums do not apply.
-    monkeypatch.setattr(download_sources, "CHECKSUMS", {})
+    monkeypatch.setattr(download_list, "CHECKSUMS", {})
     with serving() as running:
-        for row in download_sources.files_of(VERSION, "amd64", ("control_plane", "worker", "etcd")):
+        for row in files_of(VERSION, "amd64", ("control_plane", "worker", "etcd")):
             content = f"{row['component']} {row['install']}".encode()
             if row["members"]:
                 packed = io.BytesIO()
@@ -210,7 +215,7 @@ def test_the_manifest_lists_what_the_distribution_has_to_bring(server: FileServe
 def test_the_table_counts_more_than_the_list_beside_a_file(
     server: FileServer, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(download_sources, "CHECKSUMS", checksums.CHECKSUMS)
+    monkeypatch.setattr(download_list, "CHECKSUMS", checksums.CHECKSUMS)
     one, _told = maker(server, tmp_path)
     with pytest.raises(UnreachableError, match=r"runc\.amd64 expected SHA-256"):
         one.make(str(tmp_path / "bundle.tar"), None, "")

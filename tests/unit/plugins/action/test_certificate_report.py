@@ -197,8 +197,8 @@ def verified(
     monkeypatch: pytest.MonkeyPatch, certificates: Sequence[CertificateStatus], **more: Any
 ) -> tuple[dict[str, Any], str]:
     hosts = verify_registered()
-    for name, values in registered(certificates, "__kube_verify_certificates").items():
-        hosts[name].update(values)
+    for name, values in registered(certificates, "__kube_verify_node").items():
+        hosts[name]["__kube_verify_node"] |= values["__kube_verify_node"]
     return run_verify(monkeypatch, verify_args(output="json", **more), hosts)
 
 

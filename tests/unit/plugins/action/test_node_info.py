@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import time
-from types import SimpleNamespace
+from types import ModuleType, SimpleNamespace
 from typing import Any
 
 import pytest
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.quorum.kubeadm.plugins.action.node_info import ActionModule
+from ansible_collections.quorum.kubeadm.plugins.action.node_info import ActionModule, smallest_module
+from ansible_collections.quorum.kubeadm.plugins.modules import node_health_info, node_info, node_plan_info
 
 
 @pytest.fixture(name="action")
@@ -35,9 +36,26 @@ def test_the_hosts_clock_is_read_between_the_two_of_the_controller(
     subject, called = action
     result = subject.run(task_vars={"x": 1})
     assert result["clock"]["sent"] < result["node"]["time"]["epoch"] <= result["clock"]["received"]
-    assert called == [
-        {"module_name": "quorum.kubeadm.node_info", "module_args": {"packages": ["haproxy"]}, "task_vars": {"x": 1}}
-    ]
+    assert [(call["module_args"], call["task_vars"]) for call in called] == [({"packages": ["haproxy"]}, {"x": 1})]
+
+
+@pytest.mark.parametrize(
+    ("options", "module"),
+    [
+        ({}, node_health_info),
+        ({"health": True, "certificates": {"name": "w1"}, "receipts": False, "desired": ""}, node_health_info),
+        ({"receipts": True, "settled": "kube_lb", "upgrade": False, "health": None}, node_plan_info),
+        ({"file_digests": {}}, node_plan_info),
+        ({"upgrade": True}, node_info),
+        ({"upgrade": "perhaps"}, node_info),
+        ({"receipts": True, "health": True}, node_info),
+    ],
+)
+def test_the_smallest_module_with_the_options_in_use_is_sent(options: dict[str, Any], module: ModuleType) -> None:
+    name, sent = smallest_module(options)
+    assert name == module.__name__.rpartition(".")[2]
+    assert sent.keys() <= module.SPEC.keys()
+    assert not any(options[dropped] for dropped in options.keys() - sent.keys())
 
 
 def test_variables_are_taken_by_their_names(action: tuple[ActionModule, list[dict[str, Any]]]) -> None:

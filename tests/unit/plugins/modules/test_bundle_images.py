@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_images import import_images
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.image_import import import_images
 from tests.unit.plugins.module_utils.bundle_fixture import IMAGES, SOURCE, config_id, write_bundle
 from tests.unit.plugins.module_utils.fake_host import FakeHost
 from tests.unit.plugins.modules.support import run_module

@@ -16,7 +16,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software import bundle_archive as archives
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import install_bundle
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_receive import receive_bundle
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_transfer import receive_bundle
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.receipt_checks import PLANNERS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.bundle_cache import BundleCache, sign, verify
 from tests.unit.file_server import serving

@@ -13,10 +13,12 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import component_files
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import (
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import component_file_update
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_file_update import (
     SAVED_FILES,
     ComponentFileUpdate,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import (
     compare_files,
     decode,
     digests,
@@ -47,7 +49,7 @@ def disk(fake_host: FakeHost, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
         pods.aside.clear()
         shutil.rmtree(saved, ignore_errors=True)
 
-    write = component_files.write_file
+    write = component_file_update.write_file
 
     def write_while_stopped(path: str, content: bytes) -> None:
         assert not pods.is_running(API), "a running API server would reload the file"
@@ -56,7 +58,7 @@ def disk(fake_host: FakeHost, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
     pods.generated = dict(OLD)
     monkeypatch.setattr(pods, "delete_saved", delete_saved)
     monkeypatch.setattr(pods, "health_problem", lambda *_words: "exits" if read_files(host) == BROKEN else "")
-    monkeypatch.setattr(component_files, "write_file", write_while_stopped)
+    monkeypatch.setattr(component_file_update, "write_file", write_while_stopped)
     monkeypatch.setattr(static_pods, "Host", lambda: host)
     return host
 

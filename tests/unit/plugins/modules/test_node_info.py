@@ -11,8 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host import network_probes
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host import network_probes, receipts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.node_facts.collect import collect
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import host_queries
 from ansible_collections.quorum.kubeadm.plugins.modules import node_info as subject
 from tests.unit.plugins.modules.support import run_module
@@ -133,7 +134,7 @@ def test_few_programs_are_started(tmp_path: Path) -> None:
         "settle_seconds": 0.0,
         "upgrade": True,
     }
-    subject.collect(host, params)
+    collect(host, {name: option.get("default") for name, option in subject.SPEC.items()} | params, subject.READERS)
     assert sorted(started) == ["ip", "systemctl"]
 
 
@@ -142,13 +143,13 @@ def test_a_settled_host_does_not_look_for_strangers(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, settled: str, listens: bool
 ) -> None:
     asked: list[str] = []
-    monkeypatch.setattr(subject.receipts, "proven", lambda *_: {"kube_lb": {"digest": "d", "inputs": "i"}})
+    monkeypatch.setattr(receipts, "proven", lambda *_: {"kube_lb": {"digest": "d", "inputs": "i"}})
     monkeypatch.setattr(network_probes, "listen_vrrp", lambda *_: asked.append("vrrp") or [])
     monkeypatch.setattr(host_queries, "query_arp", lambda *_: asked.append("arp"))
     params = {name: option.get("default") for name, option in subject.SPEC.items()}
     wanted = {"address": "192.0.2.1", "interface": None}
     given = {"receipts": True, "settled": settled, "vrrp_listen_seconds": 0.1, "arp_probe": wanted}
-    node = subject.collect(Host(str(tmp_path)), {**params, **given})
+    node = collect(Host(str(tmp_path)), {**params, **given}, subject.READERS)
     assert sorted(asked) == (["arp", "vrrp"] if listens else [])
     assert (node["arp"], node["vrrp"]) == (None, [])
 

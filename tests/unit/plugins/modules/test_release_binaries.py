@@ -21,12 +21,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.source_files import APT_PREFERENCES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_sources import PACKAGES, files_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_sources import PACKAGES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import read_origin
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import install_bundle
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.packaged_files import OWNERS
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_files import fetch_release_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_fetch import fetch_release_files
 from tests.unit.file_server import FileServer, serving
 from tests.unit.plugins.module_utils.bundle_fixture import MACHINE
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok

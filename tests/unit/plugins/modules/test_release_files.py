@@ -18,7 +18,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import install_bundle
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.receipt_checks import PLANNERS
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_files import fetch_release_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_fetch import fetch_release_files
 from tests.unit.file_server import FileServer, serving
 from tests.unit.plugins.module_utils.bundle_fixture import MACHINE
 from tests.unit.plugins.module_utils.fake_host import FakeHost, tree

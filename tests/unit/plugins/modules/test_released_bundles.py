@@ -11,8 +11,8 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_archive import BundleArchive, open_archive
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import install_bundle
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_images import import_images
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_receive import receive_bundle
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_transfer import receive_bundle
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.image_import import import_images
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.bundle_cache import BundleCache, verify
 from tests.unit.plugins.module_utils.fake_host import FakeHost, Result, ok
 

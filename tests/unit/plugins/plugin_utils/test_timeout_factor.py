@@ -16,6 +16,7 @@ import pytest
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import timeouts
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_timeouts import ENVIRONMENT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.modules import kube_node
@@ -47,7 +48,7 @@ def test_the_table_has_the_defaults_of_modules_whose_action_applies_it(module: s
         file, _, section = name.removeprefix("quorum.kubeadm.").partition(".")
         fragment = import_module(f"{PLUGINS}.doc_fragments.{file}").ModuleDocFragment
         documented |= yaml.safe_load(getattr(fragment, section.upper() or "DOCUMENTATION"))["options"]
-    documented |= page["options"]
+    documented |= page.get("options", {})
     assert timeouts.WAITS[module] == {option: documented[option]["default"] for option in timeouts.WAITS[module]}
     assert issubclass(action_class(module), CollectionAction)
 
@@ -72,14 +73,14 @@ def test_kubeadm_gets_longer_timeouts_only_in_documents_that_are_not_stored() ->
 
 @pytest.mark.parametrize(("factor", "code"), [("", 124), ("100", 0)])
 def test_a_command_on_the_host_may_run_longer(monkeypatch: pytest.MonkeyPatch, factor: str, code: int) -> None:
-    monkeypatch.setenv(timeouts.ENVIRONMENT, factor)
+    monkeypatch.setenv(ENVIRONMENT, factor)
     assert Host().run(["sleep", "1"], timeout=0.3).code == code
 
 
 def test_the_probes_of_preflight_wait_longer() -> None:
     """An overloaded API server that missed this probe's timeout caused add_nodes to refuse a healthy cluster."""
     script = f"from {PLUGINS}.module_utils.host import network_probes as p; print(p.API_TIMEOUT, p.ETCD_TIMEOUT)"
-    environment = {**os.environ, "PYTHONPATH": str(ROOT / ".build" / "collections"), timeouts.ENVIRONMENT: "5"}
+    environment = {**os.environ, "PYTHONPATH": str(ROOT / ".build" / "collections"), ENVIRONMENT: "5"}
     done = subprocess.run([sys.executable, "-c", script], env=environment, capture_output=True, text=True, check=True)
     assert done.stdout.split() == ["5.0", "10.0"]
 
@@ -118,7 +119,7 @@ def test_ansible_passes_longer_timeouts_to_a_module_on_a_host(tmp_path: Path) ->
     task = {"quorum.kubeadm.kubeadm": {"action": "upgrade_node", "config": [JOIN]}, "check_mode": True}
     done = play(tmp_path, task, "2")
     assert done.returncode == 0, done.stdout
-    for expected in ('"timeout": 600', '"tlsBootstrap": "600s"', f"{timeouts.ENVIRONMENT}=2"):
+    for expected in ('"timeout": 600', '"tlsBootstrap": "600s"', f"{ENVIRONMENT}=2"):
         assert expected in done.stdout
 
 

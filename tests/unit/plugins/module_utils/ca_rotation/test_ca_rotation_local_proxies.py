@@ -9,7 +9,6 @@ from datetime import UTC, datetime
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action.certificate_info import parse
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import API_CERTIFICATE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import (
     HAPROXY_CA,
@@ -20,6 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.read i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import HAPROXY_CONFIG
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.issue import is_issued_by
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.parse import parse_files
 from tests.unit.rotation_world import World
 
 pytestmark = [pytest.mark.usefixtures("no_syncs"), pytest.mark.slow]
@@ -66,5 +66,5 @@ def test_the_report_lists_the_ca_of_a_proxy(tmp_path, config, is_listed):
     locations = certificate_locations(roles_on_host(host.roles, host.read_text))
     files = read_certificates(host, locations, "", 0, lambda *_arguments: "")
     options = {"name": "w1", "address": "", "api_names": [], "roles": host.roles, "api_port": 6443}
-    names = [one["name"] for one in parse(options, files, datetime.now(UTC))["certificates"]]
+    names = [one["name"] for one in parse_files(options, files, datetime.now(UTC))["certificates"]]
     assert (HAPROXY_CA.name in names) == is_listed

@@ -16,7 +16,6 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action.certificate_info import parse
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates import read as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.certificate import parse_certificate
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.checks import ExpiryLimits, check_certificates
@@ -25,6 +24,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.invent
     certificate_locations,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.issue import KeyPair, cross_signed
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.parse import parse_files
 from tests.integration.certificates import Authority, Pair
 from tests.unit.plugins.module_utils.fake_host import FakeHost
 
@@ -111,7 +111,7 @@ class FakeControlPlane:
         given: dict[str, Any] = {"roles": roles or ("control_plane", "etcd"), "name": NAME, "address": ADDRESS}
         given |= {"api_names": [VIP], "api_port": 6443}
         raw = json.loads(json.dumps(self.raw(*roles)))
-        found = parse(given, raw, datetime.now(timezone.utc))["certificates"]
+        found = parse_files(given, raw, datetime.now(timezone.utc))["certificates"]
         return {one["name"]: one for one in found}
 
 
@@ -350,7 +350,7 @@ def test_metrics(fake: FakeControlPlane) -> None:
     fake.served[6443] = "etcd-peer"
     fake.pairs["front-proxy-client"].key.unlink()
     given = {"roles": ["control_plane", "etcd"], "name": NAME, "address": ADDRESS, "api_names": [VIP], "api_port": 6443}
-    parsed = parse(given, fake.raw(), datetime.now(timezone.utc))
+    parsed = parse_files(given, fake.raw(), datetime.now(timezone.utc))
     found = {one["name"]: one for one in parsed["certificates"]}
     lines = parsed["metrics"].splitlines()
     end = int(datetime.fromisoformat(found["apiserver"]["not_after"]).timestamp())
@@ -364,7 +364,9 @@ def test_metrics(fake: FakeControlPlane) -> None:
     assert f'quorum_kubeadm_certificate_served_is_file{{{peer},port="2380"}} 1' in lines
     assert len([line for line in lines if line.startswith("# TYPE")]) == 3
     assert parsed["metrics"].endswith("\n")
-    assert parse(given, fake.raw(), datetime.now(timezone.utc) + timedelta(days=1))["metrics"] == parsed["metrics"]
+    assert (
+        parse_files(given, fake.raw(), datetime.now(timezone.utc) + timedelta(days=1))["metrics"] == parsed["metrics"]
+    )
 
 
 @contextlib.contextmanager

@@ -20,13 +20,15 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.names impo
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.plan import plan_endpoint
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import (
-    RETIRING,
-    SWITCHED,
-    SWITCHING,
     Endpoint,
     EndpointChange,
     latest_change,
     second_endpoint,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_record import (
+    RETIRING,
+    SWITCHED,
+    SWITCHING,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from tests.unit.endpoint_world import ADDRESSES, NEW, NEW_VIP, OLD, ROLES, host_state, places

@@ -12,9 +12,9 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import files as host_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import own_name, users
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_apply import apply_plan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_plan import (
     HostConfigPlan,
-    apply_plan,
     file_content,
     make_plan,
 )

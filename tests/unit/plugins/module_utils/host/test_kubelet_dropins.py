@@ -14,7 +14,8 @@ import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubelet_dropins as dropins
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_plan import apply_plan, make_plan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_apply import apply_plan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_plan import make_plan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.files import Files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubelet_facts import (

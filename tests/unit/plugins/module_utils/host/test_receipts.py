@@ -10,7 +10,8 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import receipts
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_plan import apply_plan, make_plan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_apply import apply_plan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_plan import make_plan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.files import Files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import install_bundle
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.receipt_checks import PLANNERS

@@ -11,7 +11,8 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.filter.registry_mirrors import mirror_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import MONITOR_RULES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import source_files
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_plan import apply_plan, make_plan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_apply import apply_plan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.config_plan import make_plan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.files import Files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.source_files import CERTS_D
 from tests.unit.plugins.module_utils.fake_host import FakeHost, tree

@@ -22,12 +22,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.stacked_flags 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import components, config, tolerations
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import directory
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import component_checks, live_inputs
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import (
-    API,
-    SCHEDULER,
-    extra_args,
-    parse_settings,
-)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import extra_args, parse_settings
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.setting_documents import API, SCHEDULER
 from tests.unit.running_cluster import INPUTS, desired, running, settings
 
 FOLDER = "/etc/kubernetes/component-files/kube-apiserver"

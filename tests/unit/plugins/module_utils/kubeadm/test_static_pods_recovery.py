@@ -20,6 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Ho
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import read_unfinished
 from ansible_collections.quorum.kubeadm.plugins.module_utils.interrupted.static_pods import recover
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import component_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_file_update import SAVED_FILES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import (
     API,
     COMPONENTS,
@@ -189,7 +190,7 @@ def test_a_temporary_hold_does_not_lift_a_fence(tmp_path: Path) -> None:
 def test_the_saved_files_and_certificates_come_back_and_the_marker_stays(tmp_path: Path) -> None:
     policy, certificate = f"{component_files.directory(API)}/policy.yaml", "/etc/kubernetes/pki/apiserver.crt"
     journal = {
-        component_files.SAVED_FILES: json.dumps(component_files.encode({policy: b"old policy"})),
+        SAVED_FILES: json.dumps(component_files.encode({policy: b"old policy"})),
         SAVED_CERTIFICATES: json.dumps({certificate: "old certificate"}),
     }
     host = host_with(tmp_path, SAVED | UPGRADE | journal | {policy: "new", certificate: "new"})

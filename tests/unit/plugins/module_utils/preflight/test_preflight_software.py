@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.software import HOST_PACKAGES, LB_PACKAGES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import read_origin
 from tests.consistency.repo import ROOT, load
 from tests.unit.plugins.module_utils.fake_host import FakeHost
@@ -32,7 +32,7 @@ def test_a_url_that_is_none(value: object) -> None:
 
 
 def test_checksums_that_only_the_publisher_knows_are_told(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(download_sources, "CHECKSUMS", {})
+    monkeypatch.setattr(download_list, "CHECKSUMS", {})
     world = blank()
     world.cluster["kube_source"] = "public"
     finding = world.only_finding("source", "warning")

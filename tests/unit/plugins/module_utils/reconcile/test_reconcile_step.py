@@ -40,7 +40,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.cluster i
     reconcile,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.plan import RestoredNode, plan_reconcile
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import API, SCHEDULER, extra_args
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import extra_args
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.setting_documents import API, SCHEDULER
 from ansible_collections.quorum.kubeadm.plugins.modules import reconcile_step
 from tests.integration.certificates import Authority
 from tests.unit import running_cluster

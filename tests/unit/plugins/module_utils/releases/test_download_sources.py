@@ -9,6 +9,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.checksums import CHECKSUMS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import RELEASES
 
 VERSIONS = [release.newest_patch for release in RELEASES.values()]
@@ -17,7 +18,7 @@ VERSIONS = [release.newest_patch for release in RELEASES.values()]
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.parametrize("arch", subject.ARCHITECTURES)
 def test_every_release_has_every_program(version: str, arch: str) -> None:
-    rows = subject.files_of(version, arch, ("control_plane",))
+    rows = files_of(version, arch, ("control_plane",))
     programs = {install for row in rows for install in (*row["members"].values(), row["install"]) if install}
     assert {"/usr/bin/kubeadm", "/usr/bin/kubelet", "/usr/bin/containerd", "/usr/bin/runc", "/usr/bin/ctr"} <= programs
     assert {"/opt/cni/bin/bridge", "/opt/cni/bin/flannel", "/usr/bin/etcdctl", "/usr/bin/etcdutl"} <= programs
@@ -27,29 +28,29 @@ def test_every_release_has_every_program(version: str, arch: str) -> None:
 
 
 def test_a_worker_fetches_no_etcd_and_packages_leave_out_what_they_bring() -> None:
-    worker = {row["component"] for row in subject.files_of("1.36.3", "amd64", ("worker",), packaged=True)}
+    worker = {row["component"] for row in files_of("1.36.3", "amd64", ("worker",), packaged=True)}
     assert worker == {"containerd", "runc", "flannel_cni"}
-    plane = {row["component"] for row in subject.files_of("1.36.3", "amd64", ("control_plane",), packaged=True)}
+    plane = {row["component"] for row in files_of("1.36.3", "amd64", ("control_plane",), packaged=True)}
     assert plane == {"containerd", "runc", "flannel_cni", "etcd"}
 
 
 @pytest.mark.parametrize("packaged", [True, False])
 def test_an_etcd_machine_fetches_etcd_and_kubeadm_alone(packaged: bool) -> None:
-    rows = subject.files_of("1.36.3", "amd64", ("etcd",), packaged=packaged)
+    rows = files_of("1.36.3", "amd64", ("etcd",), packaged=packaged)
     programs = {install for row in rows for install in (*row["members"].values(), row["install"]) if install}
     assert programs == {f"/usr/bin/{name}" for name in ("kubeadm", "etcd", "etcdctl", "etcdutl")}
     assert all("etcd" in row["roles"] for row in rows)
 
 
 def test_a_control_plane_with_packages_gets_kubeadm_from_them_also_beside_etcd() -> None:
-    rows = subject.files_of("1.36.3", "amd64", ("control_plane", "etcd"), packaged=True)
+    rows = files_of("1.36.3", "amd64", ("control_plane", "etcd"), packaged=True)
     assert "/usr/bin/kubeadm" not in {row["install"] for row in rows}
     assert subject.uses_packages(["control_plane", "etcd"])
     assert not subject.uses_packages(["etcd"])
 
 
 def test_urls_as_published() -> None:
-    rows = {row["component"]: row for row in subject.files_of("1.36.3", "arm64", ("control_plane",), packaged=True)}
+    rows = {row["component"]: row for row in files_of("1.36.3", "arm64", ("control_plane",), packaged=True)}
     assert rows["flannel_cni"]["urls"] == [
         "https://github.com/flannel-io/cni-plugin/releases/download/v1.9.1-flannel1/"
         "cni-plugin-flannel-linux-arm64-v1.9.1.tgz"
@@ -60,7 +61,7 @@ def test_urls_as_published() -> None:
 
 def test_an_older_c_library_gets_the_static_build_of_containerd() -> None:
     def urls(family: str) -> set[str]:
-        return {row["urls"][0] for row in subject.files_of("1.36.3", "amd64", ("worker",), family=family)}
+        return {row["urls"][0] for row in files_of("1.36.3", "amd64", ("worker",), family=family)}
 
     assert urls("Debian") == urls("")
     (static,) = urls("RedHat") - urls("Debian")
@@ -70,15 +71,15 @@ def test_an_older_c_library_gets_the_static_build_of_containerd() -> None:
 
 
 def test_a_mirror_keeps_host_and_path() -> None:
-    rows = subject.files_of("1.36.3", "amd64", ("worker",), base="https://files.example.com/k8s/")
+    rows = files_of("1.36.3", "amd64", ("worker",), base="https://files.example.com/k8s/")
     assert all(row["urls"][0].startswith("https://files.example.com/k8s/") for row in rows)
     assert "https://files.example.com/k8s/dl.k8s.io/release/v1.36.3/bin/linux/amd64/kubeadm" in rows[0]["urls"]
 
 
 def test_given_checksums_come_before_the_table() -> None:
     url = "https://dl.k8s.io/release/v1.34.4/bin/linux/amd64/kubeadm"
-    assert subject.files_of("1.34.4", "amd64", ("worker",))[0]["sha256"] == CHECKSUMS[url]
-    assert subject.files_of("1.34.4", "amd64", ("worker",), checksums={url: "a" * 64})[0]["sha256"] == "a" * 64
+    assert files_of("1.34.4", "amd64", ("worker",))[0]["sha256"] == CHECKSUMS[url]
+    assert files_of("1.34.4", "amd64", ("worker",), checksums={url: "a" * 64})[0]["sha256"] == "a" * 64
 
 
 def test_checksums_are_of_files_that_are_published() -> None:
@@ -87,7 +88,7 @@ def test_checksums_are_of_files_that_are_published() -> None:
         for version in (*VERSIONS, "1.34.4")  # an older patch that is still pinned
         for arch in subject.ARCHITECTURES
         for family in ("", *subject.STATIC_FAMILIES)
-        for row in subject.files_of(version, arch, subject.NODES, family=family)
+        for row in files_of(version, arch, subject.NODES, family=family)
         for url in row["urls"]
     }
     assert set(CHECKSUMS) <= published, "the table tells of files that no release needs"
@@ -116,7 +117,7 @@ def test_newer_releases_have_the_renewed_key() -> None:
 
 
 def test_a_pre_release_has_programs_but_no_packages() -> None:
-    rows = subject.files_of("1.37.0-rc.1", "amd64", ("worker",))
+    rows = files_of("1.37.0-rc.1", "amd64", ("worker",))
     assert rows[0]["urls"] == ["https://dl.k8s.io/release/v1.37.0-rc.1/bin/linux/amd64/kubeadm"]
     with pytest.raises(InputError, match=r"no pre-releases.*kube_source: bundle"):
         subject.repository_of("1.37.0-rc.1", "deb")
@@ -124,6 +125,6 @@ def test_a_pre_release_has_programs_but_no_packages() -> None:
 
 def test_what_is_not_published() -> None:
     with pytest.raises(InputError, match="architecture"):
-        subject.files_of("1.36.3", "s390x", ("worker",))
+        files_of("1.36.3", "s390x", ("worker",))
     with pytest.raises(InputError, match="not supported"):
-        subject.files_of("1.20.0", "amd64", ("worker",))
+        files_of("1.20.0", "amd64", ("worker",))

@@ -14,10 +14,8 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, WARNING, Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import live_inputs as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import setting_values
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import (
-    ControlPlaneSettings,
-    without_secrets,
-)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import ControlPlaneSettings
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.setting_documents import without_secrets
 from tests.unit.running_cluster import INPUTS, settings
 
 ROLLING = "Apply it: ansible-playbook quorum.kubeadm.rolling_restart -i INVENTORY"

@@ -20,7 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.software.binaries i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import install_bundle
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.damage import read_damaged_software
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_files import fetch_release_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_fetch import fetch_release_files
 from tests.unit.doubles.power_cuts import PowerCuts
 from tests.unit.file_server import serving
 from tests.unit.plugins.module_utils.bundle_fixture import SOURCE, sha, write_bundle

@@ -15,8 +15,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_fiel
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources, versions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import version_skew as skew
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import versions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import containerd, order, removed_features
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import (
     ContainerdUpgrade,
@@ -182,7 +183,7 @@ def test_upgrade_containerd_names_the_settings_that_it_would_lose() -> None:
 
 
 def test_the_chosen_containerd_is_downloaded() -> None:
-    rows = download_sources.files_of("1.34.4", "amd64", ("worker",), containerd="2.3.7")
+    rows = files_of("1.34.4", "amd64", ("worker",), containerd="2.3.7")
     (row,) = (row for row in rows if row["component"] == "containerd")
     assert (row["version"], row["urls"][0].rpartition("/")[2]) == ("2.3.7", "containerd-2.3.7-linux-amd64.tar.gz")
 
