@@ -1,7 +1,11 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The cluster as a run found it before its first change. Every plan starts from this value. Pure."""
+"""The cluster as a run found it before its first change. Pure.
+
+The rolling playbooks, repair_node, shutdown, startup and the takeover of a VIP plan from it. The other operations need
+different facts, and read their own.
+"""
 
 from __future__ import annotations
 
