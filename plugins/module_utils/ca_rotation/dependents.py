@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
 
 from ..certificates.inventory import CONTROL_PLANE
 from ..common import pem, x509
@@ -33,8 +34,8 @@ def _authority(certificate: str) -> bytes:
 def in_objects(facts: RotationFacts, outgoing: Mapping[str, str]) -> Iterator[Dependent]:
     """outgoing: by subject, the certificate or public key that is about to be dropped."""
     cas = [text for subject, text in outgoing.items() if subject != SERVICE_ACCOUNT]
-    prints = {found for text in cas for found in pem.fingerprints(text)}
-    if names := [name for name, bundle in facts.cluster.bundles.items() if prints.intersection(bundle)]:
+    fingerprints = {fingerprint for text in cas for fingerprint in pem.fingerprints(text)}
+    if names := [name for name, bundle in facts.cluster.bundles.items() if fingerprints.intersection(bundle)]:
         yield (
             f"the caBundle of {_names(names)} has an outgoing CA",
             "Reissue its serving certificate and update caBundle",
@@ -46,16 +47,21 @@ def in_objects(facts: RotationFacts, outgoing: Mapping[str, str]) -> Iterator[De
 
 def issued_kubeconfigs(facts: RotationFacts, start: float, end: float) -> Iterator[Dependent]:
     """The unexpired credentials that the kubeconfig playbook issued between two times."""
-    found = [one for one in facts.cluster.credentials if one["expires"] > format_time(facts.now)]
-    if users := sorted({one["user"] for one in found if format_time(start) <= one["created"] <= format_time(end)}):
+    users = set()
+    for credential in facts.cluster.credentials:
+        is_valid = credential["expires"] > format_time(facts.now)
+        if is_valid and format_time(start) <= credential["created"] <= format_time(end):
+            users.add(credential["user"])
+    if users:
         revoke = Playbook("kubeconfig", kubeconfig_action="revoke", kubeconfig_user="USER")
-        found_text = f"the kubeconfigs of {_names(users)} have a token of the outgoing service account key"
-        yield found_text, NextStep("Revoke each one, and issue a new one: ", revoke)
+        found = f"the kubeconfigs of {_names(list(users))} have a token of the outgoing service account key"
+        yield found, NextStep("Revoke each one, and issue a new one: ", revoke)
 
 
 def signed_at(facts: RotationFacts) -> float:
     """When the last API server began to sign with the new key."""
-    return max((one.record.done.get(CONTROL_PLANE, 0) for one in facts.machines if one.record), default=0)
+    records = [machine.record for machine in facts.machines if machine.record]
+    return max((record.done.get(CONTROL_PLANE, 0) for record in records), default=0)
 
 
 def _tokens(facts: RotationFacts, request: RotationRequest, key_id: str) -> Iterator[Dependent]:
@@ -63,7 +69,7 @@ def _tokens(facts: RotationFacts, request: RotationRequest, key_id: str) -> Iter
     if secrets and not request.token_secrets:
         step = NextStep("Reissue them, then update every copy: ", facts.command(rotate_token_secrets=True))
         yield f"the old service account key signed the token Secrets {_names(secrets)}", step
-    if pods := [pod for one in facts.machines for pod, signer in one.pod_tokens.items() if signer == key_id]:
+    if pods := [pod for host in facts.machines for pod, signer in host.pod_tokens.items() if signer == key_id]:
         yield f"the pods {_names(pods)} still have a token of the old key", "Restart these pods"
     if stale := _stale_tokens(facts):
         step = NextStep(Manual("Restart these pods. To ignore their earlier requests, lower rotate_watch_minutes"))
@@ -71,27 +77,49 @@ def _tokens(facts: RotationFacts, request: RotationRequest, key_id: str) -> Iter
     yield from issued_kubeconfigs(facts, 0, signed_at(facts))
 
 
+def _requests(facts: RotationFacts) -> list[Mapping[str, Any]]:
+    """The entries of all audit logs, oldest first."""
+    requests = [request for machine in facts.machines for request in machine.clients]
+    return sorted(requests, key=lambda request: request["time"])
+
+
 def _stale_tokens(facts: RotationFacts) -> list[str]:
     """The accounts of existing pods whose last request had a token from before the new key began to sign."""
-    clients = [client for machine in facts.machines for client in machine.clients if not client["certificate"]]
-    clients.sort(key=lambda client: client["time"])
-    latest = {(client["user"], client.get("pod") or client["address"]): client for client in clients}
-    pods, signed = {"", *(pod for host in facts.machines for pod in host.pod_tokens)}, format_time(signed_at(facts))
-    stale = [client for client in latest.values() if client.get("pod", "") in pods]
-    return list({client["user"] for client in stale if client.get("issued", "") <= signed})
+    last_requests = {}
+    for request in _requests(facts):
+        if not request["certificate"]:
+            last_requests[request["user"], request.get("pod") or request["address"]] = request
+    pods = {pod for machine in facts.machines for pod in machine.pod_tokens}
+    signed = format_time(signed_at(facts))
+    accounts = set()
+    for request in last_requests.values():
+        is_gone = request.get("pod") and request["pod"] not in pods
+        if not is_gone and request.get("issued", "") <= signed:
+            accounts.add(request["user"])
+    return list(accounts)
+
+
+def _known_certificates(facts: RotationFacts, outgoing: str) -> set[str]:
+    """The fingerprints of the certificates on the hosts and in the cluster that the outgoing CA has not signed."""
+    on_hosts = [content.get("cert", "") for machine in facts.machines for content in machine.files.values()]
+    outgoing_key = x509.key_identifiers(pem.der(outgoing))[0]
+    known = set()
+    for certificate in (*on_hosts, *facts.cluster.signed):
+        if certificate and _authority(certificate) != outgoing_key:
+            known.add(pem.fingerprints(certificate)[0])
+    return known
 
 
 def _clients(facts: RotationFacts, outgoing: str) -> Iterator[Dependent]:
     """The audit log has a certificate's fingerprint but not its issuer, so only known certificates pass."""
-    on_hosts = [content.get("cert", "") for one in facts.machines for content in one.files.values()]
-    old = x509.key_identifiers(pem.der(outgoing))[0]
-    known = {
-        pem.fingerprints(text)[0] for text in (*on_hosts, *facts.cluster.signed) if text and _authority(text) != old
-    }
-    seen = sorted((client for one in facts.machines for client in one.clients), key=lambda client: client["time"])
+    known = _known_certificates(facts, outgoing)
     # All copies of admin.conf have one user name, so a request with a new certificate says nothing about the others.
-    latest = {one["certificate"]: one for one in seen if one["certificate"] and one["certificate"].lower() not in known}
-    if names := [f"{one['user']} (from {one['address']} at {one['time'][:19]}Z)" for one in latest.values()]:
+    clients = {}
+    for request in _requests(facts):
+        fingerprint = request["certificate"]
+        if fingerprint and fingerprint.lower() not in known:
+            clients[fingerprint] = f"{request['user']} (from {request['address']} at {request['time'][:19]}Z)"
+    if names := list(clients.values()):
         yield (
             f"the audit log shows clients whose certificate the rotation has not issued: {_names(names)}",
             "Give them new credentials. To ignore their earlier requests, lower rotate_watch_minutes",
@@ -111,6 +139,6 @@ def before_drop(facts: RotationFacts, request: RotationRequest, outgoing: Mappin
 
 
 def blind_spots(facts: RotationFacts) -> Iterator[Finding]:
-    if hosts := [one.name for one in facts.machines if CONTROL_PLANE in one.roles and not one.has_audit_log]:
+    if hosts := [host.name for host in facts.machines if CONTROL_PLANE in host.roles and not host.has_audit_log]:
         found = f"clients with old credentials cannot be found, because there is no audit log on {_names(hosts)}"
         yield warning("", CHECK, found, "Make sure that every user and pipeline has new credentials")

@@ -27,58 +27,67 @@ class DriftReport:
     ignore: Sequence[str] = ()
     notes: Sequence[str] = ()
 
+    def _is_ignored(self, difference: Difference) -> bool:
+        return any(_matches(difference, pattern) for pattern in self.ignore)
+
     @property
     def differences(self) -> list[Difference]:
-        return [one for one in self.found if not any(_matches(one, pattern) for pattern in self.ignore)]
+        return [difference for difference in self.found if not self._is_ignored(difference)]
 
     @property
     def is_clean(self) -> bool:
         return not self.differences and not self.unchecked
 
-    def next_step(self, one: Difference, host: str) -> str:
-        if one.advice:
-            return one.advice
-        options = {"nodes": host} if one.playbook in (MOVE, REPLACE) else {}
-        return NextStep(Playbook(one.playbook, **options))
+    def next_step(self, difference: Difference, host: str) -> str:
+        if difference.advice:
+            return difference.advice
+        options = {"nodes": host} if difference.playbook in (MOVE, REPLACE) else {}
+        return NextStep(Playbook(difference.playbook, **options))
 
     def verdict(self) -> str:
         differences = self.differences
         counts = {
-            "manual": sum(one.origin == EDITED for one in differences),
+            "manual": sum(difference.origin == EDITED for difference in differences),
             "ignored": len(self.found) - len(differences),
             "not compared": len(self.unchecked),
         }
         details = ", ".join(f"{number} {label}" for label, number in counts.items() if number)
         summary = counted(len(differences), "difference") if differences else "no differences"
-        return f"diff: {summary}{f' ({details})' if details else ''}"
+        return f"diff: {summary} ({details})" if details else f"diff: {summary}"
 
     def _notes(self) -> list[str]:
-        unused = [pattern for pattern in self.ignore if not any(_matches(one, pattern) for one in self.found)]
-        return [*self.notes, *(f"{pattern} in diff_ignore matches no difference" for pattern in unused)]
+        notes = list(self.notes)
+        for pattern in self.ignore:
+            if not any(_matches(difference, pattern) for difference in self.found):
+                notes.append(f"{pattern} in diff_ignore matches no difference")
+        return notes
 
     def text(self) -> str:
         """Lines are not wrapped, so that commands can be pasted."""
         lines = []
-        for hosts, one in grouped(self.differences):
-            lines += [f"{one.id} ({hosts}){', manual change' if one.origin == EDITED else ''}", f"    {one.found}"]
-            lines += [f"    To keep it, {one.keep}"] if one.keep else []
-            step = self.next_step(one, "NAME" if "," in hosts else hosts)
-            lines += [f"    {'To discard it' if one.keep else 'Next'}: {step}"]
+        for hosts, difference in grouped(self.differences):
+            origin = ", manual change" if difference.origin == EDITED else ""
+            lines += [f"{difference.id} ({hosts}){origin}", f"    {difference.found}"]
+            step = self.next_step(difference, "NAME" if "," in hosts else hosts)
+            if difference.keep:
+                lines += [f"    To keep it, {difference.keep}", f"    To discard it: {step}"]
+            else:
+                lines.append(f"    Next: {step}")
         notes = [f"note: {note}" for note in self._notes()]
         return "\n".join([*lines, *unchecked_lines(self.unchecked), *notes, self.verdict()])
 
     def _rows(self, differences: Iterable[Difference]) -> list[dict[str, Any]]:
         return [
             {
-                "id": one.id,
-                "host": one.host,
-                "found": one.found,
-                "manual": one.origin == EDITED,
-                "keep": one.keep,
-                "playbook": one.playbook,
-                **step_entries(self.next_step(one, one.host)),
+                "id": difference.id,
+                "host": difference.host,
+                "found": difference.found,
+                "manual": difference.origin == EDITED,
+                "keep": difference.keep,
+                "playbook": difference.playbook,
+                **step_entries(self.next_step(difference, difference.host)),
             }
-            for one in sorted(differences, key=lambda one: (one.id, one.host))
+            for difference in sorted(differences, key=lambda difference: (difference.id, difference.host))
         ]
 
     def document(self) -> dict[str, Any]:
@@ -88,7 +97,7 @@ class DriftReport:
                 "ok": self.is_clean,
                 "differences": self._rows(differences),
                 "ignored": self._rows(set(self.found) - set(differences)),
-                "unchecked": [asdict(one) for one in self.unchecked],
+                "unchecked": [asdict(part) for part in self.unchecked],
                 "notes": self._notes(),
             }
         }

@@ -24,49 +24,63 @@ def change_commands(current: Mapping[Opening, int], desired: Iterable[Opening]) 
     Additions come first, so a port that stays open is never closed in between.
     """
     wanted = set(desired)
-    add, remove = sorted(wanted - set(current)), sorted(set(current) - wanted)
-    return [
-        *_firewalld("add", add),
-        *(_ufw(one, "allow", "comment", rl.OWNER) for one in add if one.program == rl.UFW),
-        *(_ufw(one, "delete", "allow") for one in remove if one.program == rl.UFW),
-        *(("nft", *nft_rule(one)) for one in add if one.program == rl.NFTABLES),
-        *(("nft", "delete", "rule", *one.place.split(), "handle", str(current[one]))
-          for one in remove if one.program == rl.NFTABLES),
-        *_firewalld("remove", remove),
-    ]  # fmt: skip
+    added, removed = sorted(wanted - set(current)), sorted(set(current) - wanted)
+    commands = list(_firewalld("add", added))
+    for opening in _of_program(added, rl.UFW):
+        commands.append(_ufw(opening, "allow", "comment", rl.OWNER))
+    for opening in _of_program(removed, rl.UFW):
+        commands.append(_ufw(opening, "delete", "allow"))
+    for opening in _of_program(added, rl.NFTABLES):
+        commands.append(("nft", *nft_rule(opening)))
+    for opening in _of_program(removed, rl.NFTABLES):
+        commands.append(("nft", "delete", "rule", *opening.place.split(), "handle", str(current[opening])))
+    commands.extend(_firewalld("remove", removed))
+    return commands
 
 
 def by_hand(openings: Sequence[Opening]) -> str:
     """A shell command line that the user can run. The resulting rules belong to the user, so they carry no marker."""
-    lines = _zone_lines(openings, 0)
-    lines += [shlex.join(_ufw(one, "allow")) for one in openings if one.program == rl.UFW]
-    lines += [shlex.join(("nft", *nft_rule(one, owned=False))) for one in openings if one.program == rl.NFTABLES]
-    lines += [shlex.join(_iptables(one)) for one in openings if one.program in (rl.IPTABLES, rl.IP6TABLES)]
-    return "; ".join(lines)
+    commands = [_ufw(opening, "allow") for opening in _of_program(openings, rl.UFW)]
+    commands += [("nft", *nft_rule(opening, owned=False)) for opening in _of_program(openings, rl.NFTABLES)]
+    commands += [_iptables(opening) for opening in _of_program(openings, rl.IPTABLES, rl.IP6TABLES)]
+    return "; ".join([*_zone_lines(openings, 0), *map(shlex.join, commands)])
 
 
 def ahead_of(blockers: Sequence[rl.Rule], openings: Sequence[Opening]) -> str:
     """Like by_hand, for rules that must precede these rules of the user. "" if no command can do that."""
-    lines = [
-        shlex.join(_ufw(one, *words))
-        for one in openings
-        if one.program == rl.UFW
+    lines = []
+    for opening in _of_program(openings, rl.UFW):
         # ufw does not move a rule that it already has.
-        for words in (("delete", "allow"), ("prepend", "allow"))
-    ]
-    in_zones = [one for one in openings if one.place != NEW_POLICY]
+        lines.append(shlex.join(_ufw(opening, "delete", "allow")))
+        lines.append(shlex.join(_ufw(opening, "prepend", "allow")))
+    in_zones = [opening for opening in openings if opening.place != NEW_POLICY]
+    in_policy = [opening for opening in openings if opening.place == NEW_POLICY]
     lowest = min([0, *(rule.priority for rule in blockers)])
-    if lowest > _LOWEST_PRIORITY and not any(rule.text.startswith(POLICY) for rule in blockers):
+    is_blocked_by_policy = any(rule.text.startswith(POLICY) for rule in blockers)
+    if lowest > _LOWEST_PRIORITY and not is_blocked_by_policy:
         lines += _zone_lines(in_zones, lowest - 1)
-    return "; ".join([*lines, *_policy_lines([one for one in openings if one.place == NEW_POLICY])])
+    return "; ".join([*lines, *_policy_lines(in_policy)])
+
+
+def _of_program(openings: Iterable[Opening], *programs: str) -> list[Opening]:
+    return [opening for opening in openings if opening.program in programs]
+
+
+def _by_zone(openings: Iterable[Opening]) -> dict[str, list[Opening]]:
+    """firewalld's openings, with the zones in alphabetical order."""
+    zones: dict[str, list[Opening]] = {}
+    for opening in _of_program(openings, rl.FIREWALLD):
+        zones.setdefault(opening.place, []).append(opening)
+    return dict(sorted(zones.items()))
 
 
 def _zone_lines(openings: Sequence[Opening], priority: int) -> list[str]:
-    return [
-        f"for mode in '' --permanent; do firewall-cmd $mode {shlex.join((f'--zone={place}', *options))}; done"
-        for place in sorted({one.place for one in openings if one.program == rl.FIREWALLD})
-        for options in _firewalld_options("add", [one for one in openings if one.place == place], priority)
-    ]
+    lines = []
+    for zone, in_zone in _by_zone(openings).items():
+        for options in _firewalld_options("add", in_zone, priority):
+            arguments = shlex.join((f"--zone={zone}", *options))
+            lines.append(f"for mode in '' --permanent; do firewall-cmd $mode {arguments}; done")
+    return lines
 
 
 def _policy_lines(openings: Sequence[Opening]) -> list[str]:
@@ -74,7 +88,7 @@ def _policy_lines(openings: Sequence[Opening]) -> list[str]:
     if not openings:
         return []
     options = ["--set-priority=-30000", "--add-ingress-zone=ANY", "--add-egress-zone=ANY"]
-    options += [f"--add-rich-rule={text}" for one in openings for text in _rich_rules(one, 0)]
+    options += [f"--add-rich-rule={text}" for opening in openings for text in _rich_rules(opening, 0)]
     return [
         "firewall-cmd --permanent --new-policy=pods",
         f'for option in {shlex.join(options)}; do firewall-cmd --permanent --policy=pods "$option"; done',
@@ -86,19 +100,30 @@ def _bare(address: str) -> str:
     return address.removesuffix("/128" if ":" in address else "/32")
 
 
-def _is_ipv6(one: Opening) -> bool:
-    return ":" in (one.source or one.destination)
+def _is_ipv6(opening: Opening) -> bool:
+    return ":" in (opening.source or opening.destination)
 
 
-def _port_list(one: Opening, dash: str) -> str:
-    return ",".join(str(low) if low == high else f"{low}{dash}{high}" for low, high in one.ports)
+def _address(opening: Opening, source_word: str, destination_word: str) -> Command:
+    """The opening's address, after the word that the firewall uses for its direction."""
+    if opening.source:
+        return source_word, _bare(opening.source)
+    return destination_word, _bare(opening.destination)
+
+
+def _port_ranges(opening: Opening, dash: str) -> list[str]:
+    return [str(low) if low == high else f"{low}{dash}{high}" for low, high in opening.ports]
+
+
+def _port_list(opening: Opening, dash: str) -> str:
+    return ",".join(_port_ranges(opening, dash))
 
 
 def _firewalld(verb: str, openings: Sequence[Opening]) -> Iterator[Command]:
-    for place in sorted({one.place for one in openings if one.program == rl.FIREWALLD}):
-        here = [one for one in openings if one.program == rl.FIREWALLD and one.place == place]
-        for options in _firewalld_options(verb, here, PRIORITY):
-            yield from (("firewall-cmd", *mode, f"--zone={place}", *options) for mode in _BOTH)
+    for zone, in_zone in _by_zone(openings).items():
+        for options in _firewalld_options(verb, in_zone, PRIORITY):
+            for mode in _BOTH:
+                yield ("firewall-cmd", *mode, f"--zone={zone}", *options)
 
 
 def _firewalld_options(verb: str, openings: Sequence[Opening], priority: int) -> Iterator[list[str]]:
@@ -106,62 +131,62 @@ def _firewalld_options(verb: str, openings: Sequence[Opening], priority: int) ->
 
     A trusted source needs no rich rule, but gets one as an ownership marker.
     """
-    sources = [f"--{verb}-source={_bare(one.source)}" for one in openings if _is_trusted(one)]
-    rules = [
-        f"--{verb}-rich-rule={text}"
-        for one in openings
-        if priority == PRIORITY or not _is_trusted(one)
-        for text in _rich_rules(one, priority)
-    ]
-    yield from (options for options in (sources, rules) if options)
+    sources, rules = [], []
+    for opening in openings:
+        if _is_trusted(opening):
+            sources.append(f"--{verb}-source={_bare(opening.source)}")
+        if priority == PRIORITY or not _is_trusted(opening):
+            rules += [f"--{verb}-rich-rule={text}" for text in _rich_rules(opening, priority)]
+    if sources:
+        yield sources
+    if rules:
+        yield rules
 
 
-def _is_trusted(one: Opening) -> bool:
-    return one.place == TRUSTED and not one.protocol
+def _is_trusted(opening: Opening) -> bool:
+    return opening.place == TRUSTED and not opening.protocol
 
 
-def _rich_rules(one: Opening, priority: int) -> list[str]:
+def _rich_rules(opening: Opening, priority: int) -> list[str]:
     mark = f'priority="{priority}" ' if priority else ""
-    family = "ipv6" if _is_ipv6(one) else "ipv4"
-    side = "source" if one.source else "destination"
-    start = f'rule {mark}family="{family}" {side} address="{_bare(one.source or one.destination)}"'
-    if not one.protocol:
+    family = "ipv6" if _is_ipv6(opening) else "ipv4"
+    side, address = _address(opening, "source", "destination")
+    start = f'rule {mark}family="{family}" {side} address="{address}"'
+    if not opening.protocol:
         return [f"{start} accept"]
-    if not one.ports:
-        return [f'{start} protocol value="{rl.IP_PROTOCOLS[one.protocol]}" accept']
-    texts = [str(low) if low == high else f"{low}-{high}" for low, high in one.ports]
-    return [f'{start} port port="{text}" protocol="{one.protocol}" accept' for text in texts]
+    if not opening.ports:
+        return [f'{start} protocol value="{rl.IP_PROTOCOLS[opening.protocol]}" accept']
+    return [f'{start} port port="{text}" protocol="{opening.protocol}" accept' for text in _port_ranges(opening, "-")]
 
 
-def _ufw(one: Opening, *words: str) -> Command:
+def _ufw(opening: Opening, *words: str) -> Command:
     """Build a ufw command. words: `allow` and an optional comment, `delete allow` or `prepend allow`."""
     verb, after = (words[:1], words[1:]) if words[0] == "allow" else (words, ())
-    if one.place == rl.FORWARD:
-        way = ("from", _bare(one.source)) if one.source else ("to", _bare(one.destination))
-        return ("ufw", "route", *verb, *way, *after)
-    protocol = ("proto", one.protocol) if one.protocol else ()
-    ports = ("to", "any", "port", _port_list(one, ":")) if one.ports else ()
-    return ("ufw", *verb, *protocol, "from", _bare(one.source), *ports, *after)
+    if opening.place == rl.FORWARD:
+        return ("ufw", "route", *verb, *_address(opening, "from", "to"), *after)
+    protocol = ("proto", opening.protocol) if opening.protocol else ()
+    ports = ("to", "any", "port", _port_list(opening, ":")) if opening.ports else ()
+    return ("ufw", *verb, *protocol, "from", _bare(opening.source), *ports, *after)
 
 
-def nft_rule(one: Opening, *, owned: bool = True) -> Command:
+def nft_rule(opening: Opening, *, owned: bool = True) -> Command:
     """Insert at the top of the user's chain, which would still drop a packet that a separate chain accepted."""
-    way = ("saddr", _bare(one.source)) if one.source else ("daddr", _bare(one.destination))
-    what: Command = ()
-    if one.ports:
-        what = (one.protocol, "dport", f"{{ {_port_list(one, '-')} }}")
-    elif one.protocol == rl.PROXY:
-        what = ("meta", "mark", "and", hex(rl.PROXY_MASK), "==", hex(rl.PROXY_MARK))
-    elif one.protocol:
-        what = (*(("ip6", "nexthdr") if _is_ipv6(one) else ("ip", "protocol")), str(rl.IP_PROTOCOLS[one.protocol]))
+    family, protocol_field = ("ip6", "nexthdr") if _is_ipv6(opening) else ("ip", "protocol")
+    address = _address(opening, "saddr", "daddr")
+    match: Command = ()
+    if opening.ports:
+        match = (opening.protocol, "dport", f"{{ {_port_list(opening, '-')} }}")
+    elif opening.protocol == rl.PROXY:
+        match = ("meta", "mark", "and", hex(rl.PROXY_MASK), "==", hex(rl.PROXY_MARK))
+    elif opening.protocol:
+        match = (family, protocol_field, str(rl.IP_PROTOCOLS[opening.protocol]))
     mark = ("comment", f'"{rl.OWNER}"') if owned else ()
-    return ("insert", "rule", *one.place.split(), "ip6" if _is_ipv6(one) else "ip", *way, *what, "accept", *mark)
+    return ("insert", "rule", *opening.place.split(), family, *address, *match, "accept", *mark)
 
 
-def _iptables(one: Opening) -> Command:
-    way = ("-s", _bare(one.source)) if one.source else ("-d", _bare(one.destination))
-    what: Command = ()
-    if one.protocol:
-        ports = ("-m", "multiport", "--dports", _port_list(one, ":")) if one.ports else ()
-        what = ("-p", str(rl.IP_PROTOCOLS.get(one.protocol, one.protocol)), *ports)
-    return (one.program, "-I", one.place, *way, *what, "-j", "ACCEPT")
+def _iptables(opening: Opening) -> Command:
+    match: Command = ()
+    if opening.protocol:
+        ports = ("-m", "multiport", "--dports", _port_list(opening, ":")) if opening.ports else ()
+        match = ("-p", str(rl.IP_PROTOCOLS.get(opening.protocol, opening.protocol)), *ports)
+    return (opening.program, "-I", opening.place, *_address(opening, "-s", "-d"), *match, "-j", "ACCEPT")

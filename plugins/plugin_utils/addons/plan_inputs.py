@@ -32,27 +32,32 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published im
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.upstream_files import UpstreamFiles
 
 
+def _is_builtin(addon: ConfiguredAddon) -> bool:
+    """Whether the add-on's name is enough to bundle its images."""
+    request = addon.request
+    return request.name in catalog.known_names() and not request.images and not request.inline
+
+
 def _check_bundle(addons: Sequence[ConfiguredAddon], rendered: Sequence[RenderedAddon], archive: BundleArchive) -> None:
     """Require the add-ons' images in the bundle, because air-gapped nodes cannot pull them."""
-    known = {ref for one in archive.bundle.images for ref in one.refs}
+    bundled = {ref for image in archive.bundle.images for ref in image.refs}
     lacking = {}
-    for addon, done in zip(addons, rendered):
-        needed = addon.images if addon.release.lists_images else used_images(done.objects)
-        lacking[done.name] = [image.by_tag for image in needed if not {image.by_tag, image.written} & known]
-    names = [name for name, images in lacking.items() if images]
-    if names:
-        builtin = all(addon.request.name in catalog.known_names() and not addon.request.images for addon in addons)
-        builtin = builtin and not any(addon.request.inline for addon in addons)
-        raise InputError(
-            f"The bundle has no images for {', '.join(names)}",
-            where=archive.path,
-            found=", ".join(image for images in lacking.values() for image in images),
-            next_step=Playbook("bundle", kube_addons=lacking).saying(
-                f"Rebuild it with -e {VARIABLE}={','.join(lacking)}"
-            )
-            if builtin
-            else Playbook("bundle").saying(f"Rebuild it with this {VARIABLE}"),
-        )
+    for addon, result in zip(addons, rendered):
+        needed = addon.images if addon.release.lists_images else used_images(result.objects)
+        lacking[result.name] = [image.by_tag for image in needed if not {image.by_tag, image.written} & bundled]
+    incomplete = [name for name, images in lacking.items() if images]
+    if not incomplete:
+        return
+    if all(map(_is_builtin, addons)):
+        step = Playbook("bundle", kube_addons=lacking).saying(f"Rebuild it with -e {VARIABLE}={','.join(lacking)}")
+    else:
+        step = Playbook("bundle").saying(f"Rebuild it with this {VARIABLE}")
+    raise InputError(
+        f"The bundle has no images for {', '.join(incomplete)}",
+        where=archive.path,
+        found=", ".join(image for images in lacking.values() for image in images),
+        next_step=step,
+    )
 
 
 def _summary(addon: ConfiguredAddon, rendered: RenderedAddon) -> dict[str, Any]:
@@ -100,27 +105,21 @@ def read_for_plan(
         rendered = render_configured(addons, files)
         if addons and files.archive:
             _check_bundle(addons, rendered, files.archive)
-        found = [_summary(*one) for one in zip(addons, rendered)]
-        maps_ports = any(one["host_ports"] for one in found)
+        summaries = list(map(_summary, addons, rendered))
+        maps_ports = any(summary["host_ports"] for summary in summaries)
         dedicated = dedicated_control_planes(values["hostvars"], values["groups"]) if maps_ports else []
     except KubeadmError as exc:
         return {"problem": exc.result()["error"]}
     except (AnsibleError, KeyError, TypeError, ValueError) as exc:
         # Usually a malformed variable, which its own check reports. The message may quote a secret.
         what = f"The add-ons cannot be rendered ({type(exc).__name__})"
-        return {
-            "problem": InputError(
-                what,
-                next_step=NextStep(
-                    "Fix the other findings", ", then ", SetVariable(VARIABLE).saying(f"check {VARIABLE}")
-                ),
-            ).result()["error"]
-        }
+        step = NextStep("Fix the other findings", ", then ", SetVariable(VARIABLE).saying(f"check {VARIABLE}"))
+        return {"problem": InputError(what, next_step=step).result()["error"]}
     version = known_version(str(values.get("kube_version")))
-    ranges = [one.release.kubernetes for one in addons if one.release.kubernetes]
-    unsupported = version and any(one.too_old(version) or one.too_new(version) for one in ranges)
+    ranges = [addon.release.kubernetes for addon in addons if addon.release.kubernetes]
+    unsupported = version and any(supported.too_old(version) or supported.too_new(version) for supported in ranges)
     return {
-        "addons": found,
+        "addons": summaries,
         "schedulable": addons[0].scope.cluster["schedulable"] if addons else 0,
         "dedicated": dedicated,
         "installed": _installed(connect) if unsupported else None,
