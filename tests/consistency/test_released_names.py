@@ -14,8 +14,10 @@ from typing import Any
 
 import pytest
 
+from docs.reference import playbooks
 from tests.ansible_run import COLLECTIONS
 from tests.consistency.repo import ROOT, load
+from tests.consistency.rules import rule
 
 RELEASED = load(ROOT / "tests" / "released" / "names.yml")
 
@@ -38,6 +40,12 @@ def play(folder: Path, tasks: list[dict[str, Any]], *arguments: str) -> subproce
 
 def import_role(role: str, entry_point: str) -> dict[str, Any]:
     return {"ansible.builtin.import_role": {"name": f"quorum.kubeadm.{role}", "tasks_from": entry_point}}
+
+
+@rule(RELEASED["options"])
+def test_playbook_options_are_still_specified(playbook: str) -> None:
+    specified = {option.name for option in playbooks.playbook(playbook).options}
+    assert not set(RELEASED["options"][playbook]) - specified
 
 
 @pytest.mark.slow

@@ -65,3 +65,113 @@ entry_points:
   kube_preflight: [main, plan]
   kube_worker: [join, main, upgrade]
   kubelet: [config, main, settle]
+# The options of each playbook, including their old names.
+options:
+  add_nodes: [nodes]
+  adopt: [adopt_rollback, allow_downtime]
+  approve_serving_certificates: [serving_deny_others]
+  bundle: [
+    kube_addons, kube_bundle_arch, kube_bundle_containerd_version, kube_bundle_dest, kube_bundle_list,
+    kube_bundle_signing_key_file, kube_bundle_skopeo_options, kube_cni, kube_version
+  ]
+  certificates: [
+    kube_certificates_fail_days, kube_certificates_metrics_dir, kube_certificates_output, kube_certificates_output_file,
+    kube_certificates_warn_days, output, output_file
+  ]
+  change_endpoint: [endpoint_batch, endpoint_force, endpoint_retire, endpoint_watch_seconds, roll_batch]
+  diff: [diff_fail, diff_ignore, diff_output, diff_output_file, output, output_file]
+  drill: [
+    addon_gates_skip, confirm, drill, drill_confirm, drill_directory, drill_host, drill_rate, drill_seconds,
+    drill_service, kube_drill_allowed, nodes
+  ]
+  enable_encryption: [allow_downtime, upgrade_allow_downtime]
+  free_etcd_space: [allow_downtime, free_allow_downtime]
+  kubeconfig: [
+    kubeconfig_action, kubeconfig_duration, kubeconfig_file, kubeconfig_merge, kubeconfig_namespace, kubeconfig_role,
+    kubeconfig_user
+  ]
+  migrate_cni: [
+    addon_gate_seconds, addon_gates_skip, daemon_set_seconds, drain_policy, drain_seconds, drain_unmanaged,
+    drain_wait_seconds, kube_cni_client_rate, kube_cni_client_seconds, kube_verify_image, migrate_batch, migrate_until,
+    roll_after_tasks, roll_batch, roll_batches, roll_before_tasks, roll_only, roll_pools, roll_until,
+    upgrade_drain_policy, upgrade_drain_seconds, upgrade_drain_unmanaged, upgrade_drain_wait_seconds
+  ]
+  move_node: [
+    addon_gate_seconds, addon_gates_skip, allow_downtime, daemon_set_seconds, drain_policy, drain_seconds,
+    drain_unmanaged, drain_wait_seconds, move_allow_downtime, node, nodes, upgrade_drain_policy, upgrade_drain_seconds,
+    upgrade_drain_unmanaged, upgrade_drain_wait_seconds
+  ]
+  reboot: [
+    addon_gate_seconds, addon_gates_skip, allow_downtime, daemon_set_seconds, drain_policy, drain_seconds,
+    drain_unmanaged, drain_wait_seconds, nodes, reboot_allow_downtime, reboot_batch, reboot_hosts,
+    reboot_only_if_needed, reboot_resume, reboot_stable_seconds, reboot_timeout, reboot_upgrade_packages,
+    roll_after_tasks, roll_batch, roll_batches, roll_before_tasks, roll_only, roll_pools, upgrade_drain_policy,
+    upgrade_drain_seconds, upgrade_drain_unmanaged, upgrade_drain_wait_seconds
+  ]
+  reconcile: [nodes]
+  recover_quorum: [
+    confirm, lost_nodes, recover_acknowledge, recover_lost, restore_ignore_keys, restore_min_revision, snapshot,
+    survivor
+  ]
+  remove_addon: [addon, addon_confirm, addon_wait_seconds, confirm]
+  remove_node: [
+    addon_gate_seconds, addon_gates_skip, drain_policy, drain_seconds, drain_unmanaged, drain_wait_seconds, node, nodes,
+    remove_confirm_even, remove_confirm_local_volumes, remove_confirm_no_tolerance
+  ]
+  renew_certificates: [allow_downtime, renew_all, renew_allow_downtime, renew_valid_days, renew_within_days]
+  repair_node: [nodes]
+  replace_node: [
+    addon_gate_seconds, addon_gates_skip, drain_policy, drain_seconds, drain_unmanaged, drain_wait_seconds, node, nodes,
+    remove_confirm_local_volumes, replace_anew, replacement
+  ]
+  reset: [confirm, nodes, reset_cni_files, reset_confirm, reset_delete_data, reset_hosts]
+  restore_cluster: [
+    confirm, pki_archive, restore_acknowledge, restore_host, restore_ignore_keys, restore_min_revision, snapshot
+  ]
+  restore_etcd: [
+    confirm, lost_nodes, restore_acknowledge, restore_ignore_keys, restore_lost, restore_min_revision, snapshot,
+    snapshot_host
+  ]
+  rolling_restart: [
+    addon_gate_seconds, addon_gates_skip, allow_downtime, daemon_set_seconds, drain_policy, drain_seconds,
+    drain_unmanaged, drain_wait_seconds, nodes, restart_containerd, restart_kubelet, restart_nodes, restart_pods,
+    roll_after_tasks, roll_batch, roll_batches, roll_before_tasks, roll_only, roll_pools, roll_until,
+    serving_deny_others, upgrade_allow_deprecated_apis, upgrade_allow_downtime, upgrade_availability_file,
+    upgrade_batch, upgrade_drain_policy, upgrade_drain_seconds, upgrade_drain_unmanaged, upgrade_drain_wait_seconds,
+    upgrade_record_directory, upgrade_until, upgrade_worker_stable_seconds
+  ]
+  rotate_ca: [
+    allow_downtime, roll_batch, rotate, rotate_allow_downtime, rotate_batch, rotate_drop, rotate_force,
+    rotate_leak_days, rotate_mode, rotate_rollback, rotate_token_secrets, rotate_watch_minutes
+  ]
+  rotate_encryption_key: [allow_downtime, upgrade_allow_downtime]
+  scale_etcd: [etcd_remove]
+  shutdown: [
+    addon_gate_seconds, addon_gates_skip, confirm, shutdown_backup, shutdown_confirm, shutdown_skip_unreachable,
+    shutdown_timeout
+  ]
+  site: [addon_wait_seconds, kube_worker_batch, roll_batch, serving_deny_others]
+  startup: [serving_deny_others, startup_timeout]
+  status: [output, output_file]
+  support_bundle: [support_directory, support_end, support_max_mib, support_namespaces, support_since]
+  upgrade: [
+    addon_gate_seconds, addon_gates_skip, allow_downtime, daemon_set_seconds, drain_policy, drain_seconds,
+    drain_unmanaged, drain_wait_seconds, kube_version, roll_after_tasks, roll_batch, roll_batches, roll_before_tasks,
+    roll_only, roll_pools, roll_until, upgrade_allow_deprecated_apis, upgrade_allow_downtime,
+    upgrade_allow_unsupported_addons, upgrade_availability_file, upgrade_batch, upgrade_drain_policy,
+    upgrade_drain_seconds, upgrade_drain_unmanaged, upgrade_drain_wait_seconds, upgrade_record_directory,
+    upgrade_stage_batch, upgrade_until, upgrade_worker_stable_seconds
+  ]
+  upgrade_cni: [kube_cni_client_rate, kube_cni_client_seconds, kube_verify_image]
+  upgrade_containerd: [
+    addon_gate_seconds, addon_gates_skip, allow_downtime, daemon_set_seconds, drain_policy, drain_seconds,
+    drain_unmanaged, drain_wait_seconds, kube_bundle_containerd_version, roll_after_tasks, roll_batch, roll_batches,
+    roll_before_tasks, roll_only, roll_pools, roll_until, upgrade_allow_deprecated_apis, upgrade_allow_downtime,
+    upgrade_availability_file, upgrade_batch, upgrade_drain_policy, upgrade_drain_seconds, upgrade_drain_unmanaged,
+    upgrade_drain_wait_seconds, upgrade_record_directory, upgrade_until, upgrade_worker_stable_seconds
+  ]
+  upgrade_etcd: [kube_version, roll_after_tasks, roll_before_tasks, roll_only]
+  verify: [
+    kube_verify_image, output, output_file, verify_external_name, verify_output, verify_output_file,
+    verify_pods_at_once, verify_probe_pods, verify_sample, verify_timeout
+  ]

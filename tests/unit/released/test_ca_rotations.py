@@ -75,17 +75,17 @@ def test_an_interrupted_rotation_is_rolled_back(open_world: Opener) -> None:
 def test_the_certificates_that_a_restart_has_saved_are_brought_back(open_world: Opener) -> None:
     world = open_world("b1871e9f/ca_rotation")
     machine = world.machines["cp2"]
-    assert recorded_ca(world, "new") in machine.read_text(CA)
+    assert recorded_ca(world, "new") in str(machine.read_text(CA))
     restore_files(machine)
     assert machine.read_text(CA) == recorded_ca(world, "old")
 
 
 def test_the_response_to_a_leak_continues_without_its_option(open_world: Opener) -> None:
     world = open_world("b23d1f26/leak")
-    leaked_ca, (group,) = world.machines["cp1"].read_text(CA), world.admins()
+    leaked_ca, (group,) = str(world.machines["cp1"].read_text(CA)), world.admins()
     assert group != leak.ADMINS
     assert list(world.run().values["stages"]) == ["trust", "sign", "drop"]
     assert group in world.keyring["record"]
     assert_finished(world)
-    assert leaked_ca not in world.machines["w1"].read_text(CA)
+    assert leaked_ca not in str(world.machines["w1"].read_text(CA))
     assert leak.ADMINS in world.admins()

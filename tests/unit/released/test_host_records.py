@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import asdict, replace
 from datetime import UTC, datetime
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -61,7 +62,7 @@ def test_startup_uncordons_the_node_that_was_shut_down(tmp_path: Path) -> None:
 def test_an_endpoint_change_is_resumed_and_then_retired(tmp_path: Path) -> None:
     sample = load("b1871e9f/endpoint_change")
     switching, switched = (read_endpoint_change(sample.host(tmp_path, name)) for name in ("w1", "w2"))
-    changes = {name: {"change": switching} for name in endpoints.ROLES}
+    changes: dict[str, dict[str, Any]] = {name: {"change": switching} for name in endpoints.ROLES}
     changes["w1"]["restart_due"] = True
     resumed = endpoints.plan(endpoints.switched(**changes))
     assert (resumed.is_refused, resumed.groups["kubelet"]) == (False, ["w1"])
@@ -76,7 +77,7 @@ def test_an_endpoint_change_is_resumed_and_then_retired(tmp_path: Path) -> None:
 def test_a_kubelet_whose_restart_is_due_is_restarted_although_its_file_is_new(tmp_path: Path) -> None:
     host = load("b1871e9f/endpoint_change").host(tmp_path, "w1")
     host.programs["systemctl"] = ok()
-    steps = EndpointHost(host, 0)
+    steps: Any = EndpointHost(host, 0)
     steps.lease_problem = lambda _since: ""
     assert [steps.switch_kubelet(endpoints.NEW), steps.switch_kubelet(endpoints.NEW)] == [True, False]
     assert len([command for command in host.commands() if "restart" in command]) == 1
