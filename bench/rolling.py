@@ -72,7 +72,7 @@ def rolling_section(data: Run) -> list[str]:
         f"## An upgrade of {WORKERS} simulated workers",
         "",
         *source_line(data),
-        "The whole playbook, one node at a time. Doubles replace the modules, so SSH and module packing are not included.",
+        "The whole playbook, one node at a time. Doubles replace the modules, so it excludes SSH and module packing.",
         "",
         *table(["run", "controller CPU s"], [[f"upgrade at {data['old']}", older], ["upgrade", ours]]),
         *table(["figure", "measured", "goal", "met"], [figure_row(goal, share(ours, older))]),

@@ -113,8 +113,8 @@ def test_report_of_good_runs() -> None:
     assert "| second run, tasks that changed something, most | 0 | ≤ 0 | yes |" in text
     assert "Failed runs: none of 9." in text
     assert (
-        "Not measured yet: small, scale, reruns, rolling, pod-startup, join, sources, upgrades, faults, operations, cilium, "
-        "failover, vrrp, pods." in text
+        "Not measured yet: small, scale, reruns, rolling, pod-startup, join, sources, upgrades, faults, operations, "
+        "cilium, failover, vrrp, pods." in text
     )
 
 
