@@ -12,4 +12,4 @@
          | map(attribute='backends_up', default=0) }}
     kube_control_plane_gate_host: "{{ __responding.host if __cluster.external_etcd else __cluster.safety_check_hosts[inventory_hostname] }}"
     kube_control_plane_etcd_urls: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
-    kube_control_plane_allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
+    kube_control_plane_allow_downtime: "{{ __service.allow_downtime }}"

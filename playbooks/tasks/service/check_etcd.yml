@@ -4,7 +4,7 @@
     action: restart
     name: "{{ service_etcd_member | default(inventory_hostname) }}"
     endpoints: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
-    allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
+    allow_downtime: "{{ __service.allow_downtime }}"
     moves_leader: true
     wait_seconds: "{{ kube_control_plane_gate_seconds | default(60) }}"
   register: __service_step

@@ -7,6 +7,8 @@
     args:
       stops: "{{ service_stops }}"
       balancers: "{{ service_balancers | default(omit) }}"
+      # Read here, because a role's variable can be an old name of this option.
+      allow_downtime: "{{ lookup('quorum.kubeadm.option', 'allow_downtime') }}"
       gated: "{{ service_gated | default(true) }}"
       keeps_silence: "{{ service_keeps_silence | default(false) }}"
       hooks:

@@ -7,11 +7,10 @@
     roles: [etcd]
 
 - name: upgrade_etcd | member | Restart the member
-  ansible.builtin.import_role:
+  ansible.builtin.include_role:
     name: quorum.kubeadm.etcd
     tasks_from: restart
     rolespec_validate: false
   vars:
     etcd_member_urls: "{{ __cluster.etcd_urls }}"
-    # The lookup of allow_downtime would read this variable, which is its alias.
-    etcd_allow_downtime: "{{ __plan.plan.allow_downtime }}"
+    etcd_allow_downtime: "{{ __service.allow_downtime }}"

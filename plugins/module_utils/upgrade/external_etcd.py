@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from functools import partial
 
 from ..common.findings import Finding, fatal
 from ..common.next_steps import AddHost, NextStep
@@ -46,13 +45,13 @@ def plan_etcd_upgrade(snapshot: Snapshot, options: RollOptions, kube_version: st
         step="install etcd, restart",
         findings=_check_members(snapshot, target),
         work=work,
-        own_plan=partial(_own_plan, options),
+        own_plan=_own_plan,
     )
 
 
-def _own_plan(options: RollOptions, roll: Roll) -> OwnPlan:
+def _own_plan(roll: Roll) -> OwnPlan:
     groups = {"kube_upgrade_etcd": roll.changing, "kube_upgrade_etcd_snapshot": roll.changing[:1]}
-    return OwnPlan(groups=groups, values={"allow_downtime": options.allow_downtime})
+    return OwnPlan(groups=groups)
 
 
 def _check_members(snapshot: Snapshot, target: str) -> Iterator[Finding]:

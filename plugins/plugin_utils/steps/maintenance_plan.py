@@ -7,6 +7,7 @@ Options:
     stops: What the operation stops.
     balancers: The load balancers on which the API server is drained. Defaults to all, or with local proxies to those
         whose HAProxy was running when the run began.
+    allow_downtime: Whether the safety checks accept an outage of a small cluster. The result repeats it.
     gated: Whether a drain waits for the add-ons' gates.
     keeps_silence: Whether the playbook expires the silence itself.
     hooks: The operation's task file for each stage, or "".
@@ -39,6 +40,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 SPEC: dict[str, Any] = {
     "stops": {"type": "list", "elements": "str", "choices": list(PARTS), "required": True},
     "balancers": {"type": "list", "elements": "str"},
+    "allow_downtime": {"type": "bool", "default": False},
     "gated": {"type": "bool", "default": True},
     "keeps_silence": {"type": "bool", "default": False},
     "hooks": {"type": "dict", "default": {}},
@@ -89,5 +91,6 @@ class Step(PlanAction):
                 *maintenance_steps.select_return_steps(maintenance, run),
             ],
             "checks": maintenance_steps.select_checks(maintenance, run),
+            "allow_downtime": options["allow_downtime"],
             "planned_at": time.time(),
         }
