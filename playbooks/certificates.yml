@@ -38,3 +38,7 @@
         __kube_certificates_output: "{{ lookup('quorum.kubeadm.option', 'output') }}"
         __kube_certificates_output_file: "{{ lookup('quorum.kubeadm.option', 'output_file') }}"
       run_once: true
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e kube_certificates_output=json       Old name of output (table)
+#   -e kube_certificates_output_file=FILE  Old name of output_file

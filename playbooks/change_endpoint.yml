@@ -330,3 +330,6 @@
       ansible.builtin.debug:
         msg: "{{ __endpoint.plan.summary }}"
       run_once: true
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e endpoint_batch=N  Old name of roll_batch (20%)

@@ -84,3 +84,7 @@
           output_file: "{{ lookup('quorum.kubeadm.option', 'output_file', default=omit) }}"
       register: __diff_report
       run_once: true
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e diff_output=json       Old name of output (text)
+#   -e diff_output_file=FILE  Old name of output_file

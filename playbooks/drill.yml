@@ -359,3 +359,7 @@
         that: __drill_report.verdict == 'as expected'
         fail_msg: "{{ __drill_report.summary }}"
         quiet: true
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e drill_confirm=CLUSTER  Old name of confirm
+#   -e drill_host=HOST        Old name of nodes

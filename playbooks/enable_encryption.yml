@@ -164,3 +164,6 @@
           next: ["Take a backup now, because earlier ones lack the key: ", {playbook: backup_etcd}]
           fail: false
       run_once: true
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e upgrade_allow_downtime=true  Old name of allow_downtime (false)

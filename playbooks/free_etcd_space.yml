@@ -62,3 +62,6 @@
         msg: "{{ __done.steps + __done.summary if __done is changed else 'etcd has no alarms and no space to reclaim' }}"
       vars:
         __done: "{{ __etcd_space if __etcd_space is changed else __etcd_unused }}"
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e free_allow_downtime=true  Old name of allow_downtime (false)

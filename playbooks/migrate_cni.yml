@@ -224,3 +224,11 @@
     __imported: true
     verify_skipped: "{{ ansible_check_mode }}"
     verify_running_version: true
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e migrate_until=HOST                  Old name of roll_until (all)
+#   -e migrate_batch=N                     Old name of roll_batch (1)
+#   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
+#   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
+#   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)
+#   -e upgrade_drain_unmanaged=delete      Old name of drain_unmanaged (fail)

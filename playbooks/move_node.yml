@@ -312,3 +312,11 @@
         args:
           missed: "{{ __move.plan.missed }}"
       run_once: true
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e node=w1                             Old name of nodes (required)
+#   -e move_allow_downtime=true            Old name of allow_downtime (false)
+#   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
+#   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
+#   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)
+#   -e upgrade_drain_unmanaged=delete      Old name of drain_unmanaged (fail)

@@ -68,3 +68,12 @@
 
 - name: End
   ansible.builtin.import_playbook: phases/record_end.yml
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e reboot_hosts=cp1,w1                 Old name of nodes (all)
+#   -e reboot_batch=N                      Old name of roll_batch (1)
+#   -e reboot_allow_downtime=true          Old name of allow_downtime (false)
+#   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
+#   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
+#   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)
+#   -e upgrade_drain_unmanaged=delete      Old name of drain_unmanaged (fail)

@@ -246,3 +246,7 @@
       ansible.builtin.debug:
         # One block of text: in a list, Ansible would wrap the commands.
         msg: "{{ __recover_report.lines | join('\n') }}"
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e recover_lost=HOST,HOST    Old name of lost_nodes
+#   -e recover_acknowledge=TEXT  Old name of confirm

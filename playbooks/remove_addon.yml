@@ -33,3 +33,6 @@
         wait_seconds: "{{ lookup('quorum.kubeadm.option', 'addon_wait_seconds') }}"
       delegate_to: "{{ kube_api_via }}"
       run_once: true
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e addon_confirm=CLUSTER  Old name of confirm

@@ -93,3 +93,6 @@
         args:
           missed: "{{ __removal_proxies.plan.missed }}"
       run_once: true
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e node=cp2,cp3  Old name of nodes (required)

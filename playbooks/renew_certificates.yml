@@ -155,3 +155,6 @@
     __imported: true
     verify_skipped: "{{ groups['kube_renew'] is undefined }}"
     verify_running_version: true
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e renew_allow_downtime=true  Old name of allow_downtime (false)

@@ -103,3 +103,7 @@
           registers: [__reset_checked, __reset_result]
       when: not ansible_check_mode
       run_once: true
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e reset_hosts=w1,w2      Old name of nodes (required)
+#   -e reset_confirm=CLUSTER  Old name of confirm (required)

@@ -245,3 +245,6 @@
     site_restores: *restores
     site_restore_snapshot: *snapshot
     etcd_recover_token: "{{ __restore.plan.token }}"
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e restore_acknowledge=TEXT  Old name of confirm

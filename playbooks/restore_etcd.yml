@@ -286,3 +286,7 @@
       ansible.builtin.debug:
         # One block of text: in a list, Ansible would wrap the commands.
         msg: "{{ __restore_report.lines | join('\n') }}"
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e restore_lost=HOST,HOST    Old name of lost_nodes
+#   -e restore_acknowledge=TEXT  Old name of confirm

@@ -314,3 +314,7 @@
       ansible.builtin.debug:
         msg: "{{ __rotation.plan.summary }}"
       run_once: true
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e rotate_allow_downtime=true  Old name of allow_downtime (false)
+#   -e rotate_batch=N              Old name of roll_batch (20%)

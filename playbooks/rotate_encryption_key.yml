@@ -166,3 +166,6 @@
           - >-
             Older etcd snapshots still need {{ __rotate.plan.old | join(', ') }}. It is kept on the control planes in
             /etc/kubernetes/encryption/retired-*.yaml. Delete these files when you delete the last such snapshot.
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e upgrade_allow_downtime=true  Old name of allow_downtime (false)

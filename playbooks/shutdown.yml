@@ -143,3 +143,6 @@
   tasks:
     - name: Load balancers | Power off the machines
       ansible.builtin.import_tasks: tasks/power/power_off.yml
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e shutdown_confirm=CLUSTER  Old name of confirm (required)

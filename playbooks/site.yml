@@ -59,3 +59,6 @@
 
 - name: Report pending restarts and how to reach the cluster
   ansible.builtin.import_playbook: phases/site_report.yml
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e kube_worker_batch=N  Old name of roll_batch (100)

@@ -135,6 +135,16 @@
     __imported: true
     verify_skipped: "{{ ansible_check_mode }}"
 
+- name: End | Read the running versions, if the run stops before verify
+  hosts: "{{ groups['kube_upgrade_nodes'] | default([]) if __later else [] }}"
+  gather_facts: false
+  vars:
+    __later: "{{ hostvars[groups['kube_control_plane'][0]].__plan.plan.later | default([]) is truthy }}"
+  tasks:
+    - name: End | Read the running versions
+      quorum.kubeadm.node_info:
+      register: __kube_verify_node
+
 # This includes the nodes that earlier runs upgraded.
 - name: End | Unpin the old version's images and complete the record
   hosts: "{{ groups['kube_upgrade_nodes'] | default([]) }}"
@@ -146,9 +156,14 @@
         unpinned: "{{ __plan.plan.old_images[__inputs.role] }}"
       when: __plan.plan.later is falsy
 
-    - name: End | Read the running versions
-      quorum.kubeadm.node_info:
-      register: __upgrade_after
-
     - name: End | Complete the record
       ansible.builtin.import_tasks: tasks/roll/end.yml
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e upgrade_until=HOST                  Old name of roll_until
+#   -e upgrade_batch=N                     Old name of roll_batch (1)
+#   -e upgrade_allow_downtime=true         Old name of allow_downtime (false)
+#   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
+#   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
+#   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)
+#   -e upgrade_drain_unmanaged=delete      Old name of drain_unmanaged (fail)

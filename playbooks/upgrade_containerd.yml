@@ -83,9 +83,14 @@
   hosts: "{{ groups['kube_upgrade_nodes'] | default([]) }}"
   gather_facts: false
   tasks:
-    - name: End | Read the running versions
-      quorum.kubeadm.node_info:
-      register: __upgrade_after
-
     - name: End | Complete the record
       ansible.builtin.import_tasks: tasks/roll/end.yml
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e upgrade_until=HOST                  Old name of roll_until
+#   -e upgrade_batch=N                     Old name of roll_batch (1)
+#   -e upgrade_allow_downtime=true         Old name of allow_downtime (false)
+#   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
+#   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
+#   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)
+#   -e upgrade_drain_unmanaged=delete      Old name of drain_unmanaged (fail)

@@ -73,3 +73,6 @@
     __imported: true
     verify_skipped: "{{ ansible_check_mode }}"
     verify_running_version: true
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e etcd_allow_downtime=true  Old name of allow_downtime (false)

@@ -233,3 +233,7 @@
       register: __kube_verify_report
       run_once: true
       ignore_errors: "{{ verify_is_one_check | default(false) }}" # noqa: ignore-errors - a drill includes this in its report
+
+# Deprecated names that still work. `make docs` generates this comment too.
+#   -e verify_output=json       Old name of output (table)
+#   -e verify_output_file=FILE  Old name of output_file

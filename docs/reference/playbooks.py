@@ -122,6 +122,7 @@ ESSENTIAL = ("kube_version", "kube_verify_image")
 ROLLING, ROLLING_SETS = "Rolling options", ("roll", "drain", "gates", "daemon_sets")
 COMMENT_WIDTH = 130
 # The document marker and the comment that directly follows it.
+OLD_NAMES = "# Deprecated names that still work. `make docs` generates this comment too."
 USAGE_COMMENT = re.compile(r"\A---\n(?:#.*\n)*\n?")
 
 
@@ -343,24 +344,38 @@ def _wrapped(text: str) -> list[str]:
 def usage_comment(one: Playbook) -> str:
     """Return the comment for the top of a playbook. Each current option gets its first sentence and its default."""
     usage = {"--check": one.check} if one.check else {}
-    for option in one.options:
-        if option.alias_of:
-            continue
-        default = "required" if option.is_required else option.default
-        sentence = option.text.split(". ")[0].rstrip(".")
-        usage[f"-e {option.name}={option.value}"] = f"{sentence} ({default})" if default else sentence
-    width = max(map(len, usage), default=0)
+    usage |= _option_usage(option for option in one.options if not option.alias_of)
     lines = [
         *_wrapped(one.summary),
         *_wrapped(f"Changes: {one.changes}"),
-        *(f"#   {flag:{width}}  {text.replace('`', '').rstrip('.')}" for flag, text in usage.items()),
+        *_usage_lines(usage),
         *_wrapped(f"{_also_accepts(one)} {one.notes}".strip()),
         f"# `make docs` generates this comment from {one.name}.meta.yml.",
     ]
     return "\n".join(lines) + "\n"
 
 
+def old_names_comment(one: Playbook) -> str:
+    """Return the comment for the end of a playbook, where a search for an old name finds it, or ""."""
+    lines = _usage_lines(_option_usage(option for option in one.options if option.alias_of))
+    return "\n".join(["", OLD_NAMES, *lines, ""]) if lines else ""
+
+
+def _option_usage(options: Iterable[Option]) -> dict[str, str]:
+    usage = {}
+    for option in options:
+        default = "required" if option.is_required else option.default
+        sentence = option.text.split(". ")[0].rstrip(".")
+        usage[f"-e {option.name}={option.value}"] = f"{sentence} ({default})" if default else sentence
+    return usage
+
+
+def _usage_lines(usage: dict[str, str]) -> list[str]:
+    width = max(map(len, usage), default=0)
+    return [f"#   {flag:{width}}  {text.replace('`', '').rstrip('.')}" for flag, text in usage.items()]
+
+
 def with_usage_comment(name: str) -> str:
     """Return the playbook's text with an up-to-date usage comment."""
-    body = USAGE_COMMENT.sub("", (FOLDER / f"{name}.yml").read_text())
-    return f"---\n{usage_comment(playbook(name))}\n{body}"
+    body = USAGE_COMMENT.sub("", (FOLDER / f"{name}.yml").read_text()).partition(f"\n{OLD_NAMES}\n")[0]
+    return f"---\n{usage_comment(playbook(name))}\n{body}{old_names_comment(playbook(name))}"

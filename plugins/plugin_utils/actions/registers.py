@@ -101,7 +101,6 @@ NODE_STEPS = {
     "__upgrade_runtime": "container runtime",
     "__kubelet_settled": "kubelet, settled",
 }
-FACTS_AFTER_UPGRADE = "__upgrade_after"
 ENDPOINT_STATE = "__endpoint_host"
 CA_ROTATION_STATE = "__rotation_host"
 # These two have private keys: those of one host, and the old and new ones of the whole rotation.

@@ -21,7 +21,7 @@ Options:
     summary: The result of the step in a few words.
     results: The registered results of the step's tasks.
     after: `kubernetes` from `node_info` by node, for `done`.
-    nodes: Instead of `after`, the nodes that have registered their facts as `__upgrade_after`.
+    nodes: Instead of `after`, the nodes whose facts `verify` has just read.
     availability_file: JSON file with the measured availability, for `done` and `failed`. It may be missing.
 
 Results:
@@ -42,9 +42,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import record as upgrade_record
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import FACTS_AFTER_UPGRADE, NODE_STEPS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import NODE_STEPS, VERIFY_FACTS
 
 SPEC: dict[str, Any] = {
     "event": {"type": "str", "choices": ["started", "node", "step", "failed", "done"], "required": True},
@@ -126,7 +127,7 @@ def earlier_events(node: str, since: float | None, task_vars: Mapping[str, Any])
 
 def final_facts(nodes: list[str], hostvars: Mapping[str, Any]) -> dict[str, Any]:
     """The `kubernetes` facts that each node registered after the upgrade."""
-    return {name: plain(hostvars[name][FACTS_AFTER_UPGRADE]["node"]["kubernetes"]) for name in nodes}
+    return {name: plain(untemplated(hostvars, name)[VERIFY_FACTS]["node"]["kubernetes"]) for name in nodes}
 
 
 def read_availability(path: str) -> Any:

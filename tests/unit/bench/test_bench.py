@@ -127,7 +127,10 @@ def test_a_part_without_raw_figures_keeps_its_section() -> None:
     assert "| 1 | 60.0 | 50.0 | 1.20 |" in old
     assert "| 1 | 90.0 | 50.0 | 1.80 |" in new
     assert "60.0" not in new
-    unmeasured = "small, scale, reruns, rolling, pod-startup, join, sources, upgrades, faults, operations, cilium, failover, pods"
+    unmeasured = (
+        "small, scale, reruns, rolling, pod-startup, join, sources, upgrades, faults, operations, cilium, "
+        "failover, pods"
+    )
     assert f"Not measured yet: {unmeasured}." in new
 
 

@@ -20,8 +20,8 @@ from tests.unit.upgrade_world import NEW
 TURN = Counter(control_plane_info=4, etcd_gate=2, kube_drain=2, host_config=2, static_pods=2, kubeadm=1, node_settled=1)
 # The first control plane also uploads kubeadm's configuration.
 TURNS = {"cp2": TURN + Counter(kubeadm=1), "cp3": TURN, "cp1": TURN}
-# For the plan, the closing verify and the record.
-CALLS_PER_WORKER = Counter(node_info=3)
+# For the plan and the closing verify.
+CALLS_PER_WORKER = Counter(node_info=2)
 
 
 def cluster_of(folder: Path, hosts: int) -> Rehearsal:

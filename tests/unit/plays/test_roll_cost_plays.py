@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What each node adds to an upgrade, in counts instead of time. Nodes take turns, so the operator waits for all of it."""
+"""What each node adds to an upgrade, in counts. Nodes take turns, so the operator waits for all of it."""
 
 from __future__ import annotations
 

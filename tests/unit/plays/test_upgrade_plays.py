@@ -266,3 +266,12 @@ def test_an_external_etcd_is_queried_from_another_machine_if_its_first_one_is_do
         plays.answers[module]["etcd1"] = {"unreachable": True, "msg": "No route to host"}
     plays.play("rolling_restart", "-e", "nodes=cp2")
     assert (plays.of("etcd_info")[0].host, plays.of("etcd_gate")[0].host) == ("etcd2", "etcd2"), plays.output
+
+
+def test_a_canary_run_reads_the_versions_for_its_record_although_it_skips_verify(plays: Rehearsal) -> None:
+    plays.answers["kubeadm"] = {"*": {}}
+    assert plays.play("upgrade", "-e", f"kube_version={NEW} roll_until=cp2") == 0, plays.output
+    *_, last_node, done = (index for index, call in enumerate(plays.calls) if call.module == "upgrade_record")
+    closing = plays.calls[last_node + 1 : done]
+    assert {call.module for call in closing} == {"node_info"}
+    assert sorted(call.host for call in closing) == sorted(plays.calls[done].arguments["nodes"])

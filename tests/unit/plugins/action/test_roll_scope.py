@@ -71,5 +71,5 @@ def test_an_addon_is_pending_until_the_new_image_is_rolled_out(
 
 
 def test_the_record_reads_the_final_facts_of_the_given_nodes() -> None:
-    hostvars = {"w1": {"__upgrade_after": {"node": {"kubernetes": {"kubelet_version": NEW}}}}, "w2": {}}
+    hostvars = {"w1": {"__kube_verify_node": {"node": {"kubernetes": {"kubelet_version": NEW}}}}, "w2": {}}
     assert final_facts(["w1"], hostvars) == {"w1": {"kubelet_version": NEW}}
