@@ -182,7 +182,8 @@ UNSEEN: tuple[Fault, ...] = (
         on("cp3", WRONG_PEER),
         ("certificates", "etcd-peer: is not valid for"),
         on("cp3", RIGHT_PEER),
-        seconds=30,
+        # While its API server has no etcd, the restarted kubelet needs over two minutes to start the member.
+        seconds=150,
         report="etcd-io/etcd#15949",
     ),
 )
