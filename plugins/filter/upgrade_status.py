@@ -5,9 +5,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Mapping
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.kubeadm_checks import pending_addons
+
+def pending_addons(cluster: Mapping[str, Any], names: Collection[str], version: str) -> list[str]:
+    from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import kubeadm_checks  # noqa: PLC0415 - Ansible imports all filters in every run
+
+    return kubeadm_checks.pending_addons(cluster, names, version)
 
 
 class FilterModule:

@@ -11,12 +11,13 @@ Whatever is not listed here still works, and only pays for its own imports.
 from __future__ import annotations
 
 import gc
+import os
 from importlib import import_module
-from pathlib import Path
 
 from ansible.plugins.loader import lookup_loader
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.fast_imports import GC_ALLOCATIONS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.file_digest import host_code_digest
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.module_table import PLUGINS
 
 # Several tasks of a run need these or their imports. What only one task needs costs the same in its worker.
@@ -31,8 +32,14 @@ FREQUENT = (
     "plugin_utils.steps.cluster_layout",
     "plugin_utils.steps.playbook_options",
 )
-BUILTIN_LOOKUPS = ("ansible.builtin.file", "ansible.builtin.template")
-LOOKUP_DIRECTORY = Path(__file__).resolve().parents[2] / "lookup"
+LOOKUPS = (
+    "ansible.builtin.file",
+    "ansible.builtin.template",
+    "quorum.kubeadm.api_kubeconfig",
+    "quorum.kubeadm.kubeconfig_path",
+    "quorum.kubeadm.option",
+    "quorum.kubeadm.renamed",
+)
 
 
 def preload() -> None:
@@ -40,10 +47,12 @@ def preload() -> None:
     gc.set_threshold(GC_ALLOCATIONS)
     for name in FREQUENT:
         import_module(f"{PLUGINS}.{name}")
-    lookups = [f"quorum.kubeadm.{path.stem}" for path in LOOKUP_DIRECTORY.glob("*.py")]
-    for name in (*BUILTIN_LOOKUPS, *lookups):
+    for name in LOOKUPS:
         lookup_loader.get(name, class_only=True)
     # This parses and caches the specifications of all roles and playbooks.
     import_module(f"{PLUGINS}.plugin_utils.site.role_arguments").known_names()
+    host_code_digest()
     # All of this stays in use. Python's last garbage collection would otherwise delay the exit by walking through it.
     gc.freeze()
+    # A collection in a worker would write to every object that the main process has made since, and so copy its pages.
+    os.register_at_fork(after_in_child=gc.freeze)

@@ -8,24 +8,21 @@ from __future__ import annotations
 import hashlib
 import json
 from collections.abc import Mapping
-from pathlib import Path
 from typing import Any
 
 from ansible.errors import AnsibleActionFail
 
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.file_digest import COLLECTION, host_code_digest
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.run_lock_guard import FencedAction
 
 SECRET = "secret_b64"  # noqa: S105 - the name of an option
-PLUGINS = Path(__file__).resolve().parents[2]
 
 
 def code_digest(module: str) -> str:
     """Hash the module's code, so that a receipt written by older code is no longer valid."""
-    digest = hashlib.sha256((PLUGINS / "modules" / f"{module}.py").read_bytes())
-    for path in sorted((PLUGINS / "module_utils").rglob("*.py")):
-        digest.update(path.read_bytes())
-    return digest.hexdigest()
+    source = (COLLECTION / "plugins" / "modules" / f"{module}.py").read_bytes()
+    return hashlib.sha256(source + host_code_digest().encode()).hexdigest()
 
 
 def contains_secret(value: Any) -> bool:

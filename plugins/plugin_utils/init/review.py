@@ -23,8 +23,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.limits import RULES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal import Proposal, open_firewalls
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.corrections import with_correction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.plan_hosts import read_host
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import ROLES
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_plan import read_host
 
 # Findings of these checks mean that the inventory is wrong. The others are about the machines.
 INVENTORY_CHECKS = (

@@ -19,21 +19,17 @@ from typing import Any
 from ansible import release
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import WORKER
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.file_digest import COLLECTION, tree_digest
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_arguments
 
-COLLECTION = Path(__file__).resolve().parents[3]
 PARTS = ("plugins", "roles", "playbooks")
-IGNORED_SUFFIXES = (".md", ".pyc")
 
 
 @cache
 def collection_digest(root: Path = COLLECTION) -> str:
     """Changes with the files of the collection and with the version of Ansible."""
-    digest = hashlib.sha256(release.__version__.encode())
-    for path in sorted(path for part in PARTS for path in (root / part).rglob("*")):
-        if path.is_file() and path.suffix not in IGNORED_SUFFIXES:
-            digest.update(f"\0{path.relative_to(root)}\0".encode() + path.read_bytes())
-    return digest.hexdigest()
+    digests = [release.__version__, *(tree_digest(root / part) for part in PARTS)]
+    return hashlib.sha256(" ".join(digests).encode()).hexdigest()
 
 
 def shared_inputs(groups: Mapping[str, Iterable[str]], addresses: Mapping[str, str]) -> str:

@@ -12,12 +12,12 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_plan import (
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.controller_evidence import (
     api_version,
     kubeconfig_ca,
-    read_host,
     read_kubeconfig,
 )
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.plan_hosts import read_host
 from tests.unit.admin_kubeconfigs import admin_conf
 from tests.unit.preflight_world import CA, CLUSTER, World, blank, existing
 
