@@ -97,13 +97,6 @@
       register: __schedule
       run_once: true
 
-    - name: Plan | Check etcd membership changes and monitoring
-      ansible.builtin.import_tasks: ../tasks/cluster/check_stages.yml
-      vars:
-        later_stages: "{{ __schedule.stages }}"
-        later_stages_planned: true
-        later_stages_replaced: "{{ site_removed_first | default('') }}"
-
     - name: Plan | Give each host its groups and inputs
       ansible.builtin.add_host:
         name: "{{ __member.name }}"
@@ -120,7 +113,14 @@
     # Ansible forks a worker even to skip a task, but not for `meta`.
     - name: Plan | Stop here unless the run needs more checks
       ansible.builtin.meta: end_play
-      when: not (__schedule.dry_run or __schedule.previews_addons or __schedule.checks_control_planes)
+      when: not (__schedule.checks_stages or __schedule.dry_run or __schedule.previews_addons or __schedule.checks_control_planes)
+
+    - name: Plan | Check etcd membership changes and monitoring
+      ansible.builtin.import_tasks: ../tasks/cluster/check_stages.yml
+      vars:
+        later_stages: "{{ __schedule.stages }}"
+        later_stages_planned: true
+        later_stages_replaced: "{{ site_removed_first | default('') }}"
 
     - name: Plan | Check that the API accepts the pod network and the add-ons
       ansible.builtin.include_tasks: ../tasks/site/dry_run.yml

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import VARIABLE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import VARIABLE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.removal_run import AddonRemovalRequest, remove_addon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.waiting import Waiter
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi

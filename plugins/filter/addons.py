@@ -7,7 +7,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.catalog import addon_kernel_modules
+
+def addon_kernel_modules(addons: Any) -> list[str]:
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog  # noqa: PLC0415 - Ansible imports all filters in every run
+
+    return catalog.addon_kernel_modules(addons)
 
 
 class FilterModule:

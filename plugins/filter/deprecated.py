@@ -14,7 +14,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import failure_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import layout, live_inputs, scope
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site import layout, scope
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.run_groups import (
     SoftwareDelivery,
     is_changed,
@@ -24,17 +24,16 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settin
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import LATEST_FACTS, SITE_PLAN
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.catalog import chosen
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring import hosts as monitoring
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import etcd_status
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import node_settings as inventory_nodes
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.later_stages import StageContext, origin
 
 CONTROLLER = "localhost"
 
 
 def addon_apis(addons: Any) -> dict[str, list[str]]:
     """For each add-on, the Kubernetes API paths that respond when it works."""
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.catalog import chosen  # noqa: PLC0415 - Ansible imports all filters in every run
+
     try:
         return {release.name: list(release.apis) for release, _request in chosen(plain(addons))}
     except KubeadmError as exc:
@@ -108,6 +107,8 @@ def foreign_refusal(
     operation: str,
     leaving: str = "",
 ) -> str:
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.later_stages import StageContext, origin  # noqa: PLC0415 - Ansible imports all filters in every run
+
     findings = list(origin(list(names), StageContext(hostvars, groups, operation=operation, leaving=leaving)))
     return failure_text(findings) if findings else ""
 
@@ -143,11 +144,15 @@ def etcd_upgrade_refusal(etcd: Mapping[str, Any], kube_version: str) -> str:
 def monitored_hosts(
     cluster: Mapping[str, Any], hostvars: Mapping[str, Any], monitors: Sequence[str]
 ) -> dict[str, dict[str, Any]]:
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring import hosts as monitoring  # noqa: PLC0415 - Ansible imports all filters in every run
+
     return monitoring.monitored_hosts(cluster, hostvars, monitors)
 
 
 def fixed_differences(node: Mapping[str, Any], playbook: str = "") -> list[str]:
     """Settings of a control plane that this playbook cannot change, but that differ in the inventory."""
+    from ansible_collections.quorum.kubeadm.plugins.module_utils.site import live_inputs  # noqa: PLC0415 - Ansible imports all filters in every run
+
     settings = parse_settings(plain(node))
     found = live_inputs.find_differences("", settings, playbook) if settings else ()
     return [f"{finding.found}. Next: {finding.next_step}" for finding in found if finding.level == FATAL]

@@ -17,7 +17,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Kubea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources, pod_networks, versions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
 
 
 def _call(function: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
@@ -57,6 +56,8 @@ def release_images(
     addons: Any = None,
 ) -> list[str]:
     """The images for hosts with these roles. Hosts with only external etcd need none."""
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog  # noqa: PLC0415 - Ansible imports all filters in every run
+
     if not download_sources.uses_packages(roles):
         return []
     is_flannel = cni == "flannel"

@@ -9,6 +9,7 @@ learn its name, and once to run it. Outside such a zip file, importing this has 
 
 from __future__ import annotations
 
+import atexit
 import gc
 import os
 import sys
@@ -40,3 +41,5 @@ def install(archive: str) -> None:
 if isinstance(_loader := globals().get("__loader__"), zipimport.zipimporter):
     install(_loader.archive)
     gc.set_threshold(GC_ALLOCATIONS)
+    # Python would collect the garbage before it exits, while Ansible waits for the result.
+    atexit.register(gc.freeze)

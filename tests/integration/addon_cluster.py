@@ -13,13 +13,8 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.installation import Installation
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import (
-    LABEL,
-    RECORD_LABEL,
-    RECORDS,
-    AddonRecord,
-    read_records,
-)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import LABEL, RECORD_LABEL, RECORDS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import AddonRecord, read_records
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.removal_plan import AddonRemoval
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.removal_run import AddonRemovalRequest, remove_addon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon, RenderedStep

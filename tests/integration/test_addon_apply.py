@@ -16,7 +16,8 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.conditions import Condition
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import LABEL, ObjectRef
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import LABEL
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import ObjectRef
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, KubeadmError, RefusedError
 from tests.integration.addon_cluster import KilledError, Object, World

@@ -23,6 +23,7 @@ from ansible_collections.quorum.kubeadm.plugins.action.addon_gate import check
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons import gates, record
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.compatibility import parse_range
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.conditions import parse_condition, unmet
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import RECORDS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
 from tests.integration.stand_ins import SteppedClock, create, custom_kind, set_ready
@@ -51,7 +52,7 @@ class Rook:
         self.reported: list[str] = []
         for name in (self.node, self.other):
             set_ready(self.api, name)
-        create(self.api, cleanup, record.RECORDS, record.config_map(RECORD))
+        create(self.api, cleanup, RECORDS, record.config_map(RECORD))
         body = {"apiVersion": "ceph.rook.io/v1", "kind": "CephCluster", "metadata": {"name": "rook-ceph"}}
         self.ceph = create(self.api, cleanup, CLUSTERS, body)
         for name, app in (("rook-ceph-operator", "rook-ceph-operator"), ("rook-ceph-osd-0", "rook-ceph-osd")):

@@ -10,7 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import LABEL, ObjectRef
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import LABEL
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import ObjectRef
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from tests.integration.addon_cluster import Object, World
 

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.conditions import Condition
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import LABEL
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import LABEL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
 from tests.integration.addon_cluster import KilledError, Object, World

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.field_owners import is_scaled_to_zero
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import LABEL
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import LABEL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from tests.integration.addon_cluster import Object, World

@@ -10,8 +10,9 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import RECORDS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.network_record import apply_network, remove_recorded
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import RECORDS, read_records
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import read_records
 from tests.integration.addon_cluster import KilledError, Object, World
 from tests.integration.conftest import Run
 

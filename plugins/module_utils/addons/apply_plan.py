@@ -16,9 +16,10 @@ from ..kube.client import FIELD_MANAGER, KubeApi
 from . import field_owners, readiness, writes
 from .dependents import Dependents
 from .live import LiveObjects, kubectl, owner_of
+from .names import LABEL
 from .privileged_pods import denial_warnings
 from .pruning import Leftovers, find_leftovers, finished_record
-from .record import APPLIED, LABEL, AddonRecord, ObjectRef, read_records
+from .record import APPLIED, AddonRecord, ObjectRef, read_records
 from .rendered import RenderedAddon
 from .sharing import SharedObjects, is_default_class
 from .takeover import Takeover, Takeovers

@@ -13,7 +13,7 @@ from urllib.parse import quote
 from ..common.next_steps import CONTROLLER, Shell
 from ..kube.client import KubeApi
 from ..kube.manifest import group_kind
-from .record import LABEL
+from .names import LABEL
 
 HELM, ARGO_CD, FLUX, KUBECTL = "helm", "argocd", "flux", "kubectl"
 # The values of `take_over` in an entry of kube_addons. KUBECTL also stands for every other client.

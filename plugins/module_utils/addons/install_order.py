@@ -10,11 +10,9 @@ from graphlib import CycleError, TopologicalSorter
 
 from ..common.next_steps import OR, NextStep, SetVariable
 from ..errors import InputError
-from .release import VARIABLE, AddonRelease
+from .names import CLOUD_PROVIDER, VARIABLE
+from .release import AddonRelease
 from .requirements import Requirement
-
-# Until an add-on with this capability has initialized the nodes, the pods of the others cannot be scheduled.
-CLOUD_PROVIDER = "cloud-provider"
 
 
 def _providers(name: str, addons: Sequence[AddonRelease]) -> list[str]:

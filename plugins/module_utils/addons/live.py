@@ -13,7 +13,8 @@ from ..common.next_steps import CONTROLLER, Shell
 from ..errors import ApiError
 from ..kube.client import KubeApi
 from ..kube.discovery import Resource
-from .record import LABEL, ObjectRef
+from .names import LABEL
+from .record import ObjectRef
 
 Object = dict[str, Any]
 Key = tuple[str, str, str, str]

@@ -19,9 +19,10 @@ from ..kube.manifest_run import ManifestRun
 from .apply_report import deletion_diff
 from .field_owners import applied_fields
 from .live import LiveObjects
+from .names import RECORDS
 from .pruning import Leftovers, delete_all, find_leftovers, finished_record, interim_record
 from .readiness import ROLLED_OUT, rollout
-from .record import RECORDS, AddonRecord, ObjectRef, config_map, parse_record
+from .record import AddonRecord, ObjectRef, config_map, parse_record
 from .waiting import Waiter
 
 Object = dict[str, Any]

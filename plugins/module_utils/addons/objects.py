@@ -18,18 +18,17 @@ from ..kube.pod_templates import containers, field_at
 from . import images, replicas
 from .configured import ConfiguredAddon
 from .entries import resolve
+from .names import KINDS, LABEL, VARIABLE
 from .namespaces import KnownKinds, add_labels, add_namespace, hoist_namespaces
 from .patches import apply_exclusions, apply_patches, merge_values, parse_exclusion, parse_patch
-from .record import LABEL, ObjectRef
-from .release import VARIABLE, AddonRelease
+from .record import ObjectRef
+from .release import AddonRelease
 from .rendered import RenderedAddon, RenderedStep
 from .request import values_for
 from .secret_values import hiding
 from .steps import AddonFile, Step
 
 Object = dict[str, Any]
-# Annotation on the Deployments of add-ons in the original format: the kinds of all their objects, in deletion order.
-KINDS = "quorum.kubeadm/kinds"
 # These kinds can hold user data, so they are never deleted.
 KEPT = ("CustomResourceDefinition", "Namespace", "PersistentVolumeClaim")
 # The upstream resource requests are sized for clusters up to this many nodes.

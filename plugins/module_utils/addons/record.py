@@ -19,14 +19,11 @@ from ..errors import InputError
 from ..kube.client import KubeApi
 from .compatibility import KubernetesRange
 from .conditions import Condition
+from .names import RECORD_LABEL, RECORDS
 
 Object = dict[str, Any]
 Stored = TypeVar("Stored")
 FORMAT = 1
-# Set on every object of an add-on. The value is the add-on's name.
-LABEL = "quorum.kubeadm/addon"
-RECORD_LABEL = "quorum.kubeadm/addon-record"
-RECORDS = "/api/v1/namespaces/kube-system/configmaps"
 KEY = "record.json"
 APPLYING, APPLIED, REMOVING = "applying", "applied", "removing"
 

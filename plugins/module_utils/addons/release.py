@@ -29,7 +29,6 @@ from .steps import FIELDS as STEP_FIELDS
 from .steps import AddonFile, Step, parse_step
 from .substitution import check_markers
 
-VARIABLE = "kube_addons"
 API_PATH = re.compile(r"/apis?(?:/[a-z0-9.-]{1,253}){1,8}", re.ASCII)
 ARGUMENT = re.compile(r"--?[A-Za-z0-9][A-Za-z0-9.-]{0,100}(?:=.{0,2000})?", re.ASCII)
 PLAIN_VERSION = re.compile(r"v?\d{1,5}(?:\.\d{1,5}){1,3}(?:[-+][0-9A-Za-z.+-]{1,40})?", re.ASCII)

@@ -18,8 +18,9 @@ from .conditions import unmet
 from .dependents import LOAD_BALANCER, Blocker, Dependents, provided_by_others, requiring_addons
 from .field_owners import applied_fields
 from .live import LiveObjects, kubectl, owner_of
+from .names import LABEL
 from .pruning import INTERCEPTORS, find_leftovers, phase
-from .record import LABEL, REMOVING, AddonRecord, ObjectRef, read_records, record_name
+from .record import REMOVING, AddonRecord, ObjectRef, read_records, record_name
 
 Object = dict[str, Any]
 SHARED_NAMESPACES = ("default", "kube-system")

@@ -16,9 +16,10 @@ from ..errors import InputError, RefusedError
 from ..kube.client import KubeApi
 from ..kube.manifest import group_kind
 from .live import LiveObjects
+from .names import RECORDS
 from .pruning import REST, delete_all, phase
 from .readiness import ROLLED_OUT, pods_of
-from .record import RECORDS, config_map, read_records, record_name
+from .record import config_map, read_records, record_name
 from .removal_plan import AddonRemoval, plan_removal, runtime_webhooks
 from .waiting import Waiter
 from .writes import apply_all

@@ -17,9 +17,10 @@ from . import fields
 from .entries import Entries, check_entries, entries
 from .foreign_owners import TOOLS
 from .images import Image, image_list
+from .names import VARIABLE
 from .patches import parse_exclusion, parse_patch
 from .release import FIELDS as FILE_FIELDS
-from .release import VARIABLE, AddonRelease, argument, parse_release
+from .release import AddonRelease, argument, parse_release
 from .steps import AddonFile, Step
 from .substitution import check_markers
 

@@ -12,8 +12,9 @@ from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, Shell
 from ..errors import RefusedError
 from ..kube.manifest import title
 from .live import Key, LiveObjects, owner_of
+from .names import LABEL
 from .pruning import protected_uids
-from .record import LABEL, AddonRecord, ObjectRef
+from .record import AddonRecord, ObjectRef
 from .rendered import RenderedAddon
 from .waiting import first_few
 

@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from ..addons.record import LABEL as ADDON_LABEL
+from ..addons.names import LABEL as ADDON_LABEL
 from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, Rerun, SetVariable, Shell
 from ..common.report_rows import Row, names
 from ..errors import RefusedError

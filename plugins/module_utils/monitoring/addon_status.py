@@ -10,7 +10,8 @@ from typing import Any
 
 from ..addons import conditions
 from ..addons.field_owners import is_scaled_to_zero
-from ..addons.record import APPLIED, LABEL, RECORD_LABEL, RECORDS, AddonRecord, ObjectRef, parse_record
+from ..addons.names import LABEL, RECORD_LABEL, RECORDS
+from ..addons.record import APPLIED, AddonRecord, ObjectRef, parse_record
 from ..common.prometheus import gauge
 from ..errors import InputError
 from ..kube.client import KubeApi

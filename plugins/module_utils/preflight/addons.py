@@ -11,8 +11,8 @@ from typing import Any
 
 from ..addons.address_ranges import networks_of
 from ..addons.compatibility import KubernetesRange
+from ..addons.names import VARIABLE
 from ..addons.ports import ANYWHERE
-from ..addons.release import VARIABLE
 from ..common.addresses import Network, overlap
 from ..common.findings import WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, read_step

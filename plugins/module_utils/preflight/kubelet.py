@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
-from ..addons.install_order import CLOUD_PROVIDER
+from ..addons.names import CLOUD_PROVIDER
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.kubelet_checks import cluster_problems, node_problems
 from ..common.kubelet_settings import NEW_CLUSTER_DEFAULTS, SHUTDOWN, KubeletSettings, MachineSize, parse_settings

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..common.urls import host_port
+from .etcd_actions import JOIN as ETCD_JOIN
 from .etcd_actions import KEEP as ETCD_KEEP
 from .etcd_plan import STACKED
 from .node_actions import INIT, JOIN_CONTROL_PLANE, JOIN_WORKER, KEEP
@@ -21,6 +22,8 @@ from .run_groups import BEGIN, PREFIX, PREPARE, PRESENT, SHARE, SoftwareDelivery
 
 Facts = Mapping[str, Any]
 BUNDLE_SHARE_PORT = 8406
+# The plan of site checks these stages itself, so that their findings are in its table.
+CHECKED_BY_PLAN = ("kubelets", "backups")
 
 
 @dataclass(frozen=True)
@@ -144,6 +147,12 @@ class SiteSchedule:
     def stages(self) -> dict[str, list[str]]:
         """The hosts that stage_check checks, by stage."""
         return stage_hosts(self._plan, self._layout, self._request)
+
+    def needs_stage_check(self) -> bool:
+        """Whether any stage is left after the plan's own checks. etcd's has only membership changes to simulate."""
+        plan = self._plan
+        joins = JOIN_CONTROL_PLANE in plan["hosts"].values() or ETCD_JOIN in plan["etcd"].values()
+        return bool(joins or plan["etcd_leave"] or plan["etcd_lost"] or self._layout["monitors"])
 
     def needs_dry_run(self) -> bool:
         """Not while nodes cannot reach the API: this run may be the repair, and webhooks may fail until it is done."""

@@ -11,7 +11,8 @@ from functools import cache
 from typing import Any
 
 from ..addons.conditions import unmet
-from ..addons.record import APPLYING, LABEL, REMOVING, AddonRecord, read_records
+from ..addons.names import LABEL
+from ..addons.record import APPLYING, REMOVING, AddonRecord, read_records
 from ..addons.rendered import RenderedAddon
 from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, Shell
 from ..common.report_rows import Row, counted, names

@@ -10,9 +10,7 @@ from typing import Any
 from urllib.parse import quote
 
 from ..addons.field_owners import is_scaled_to_zero
-from ..addons.objects import KINDS
-from ..addons.record import LABEL, RECORD_LABEL, RECORDS
-from ..addons.release import VARIABLE
+from ..addons.names import KINDS, LABEL, RECORD_LABEL, RECORDS, VARIABLE
 from ..common.next_steps import CONTROLLER, OR, NextStep, Shell
 from ..common.report_rows import Row
 from ..kube.pod_templates import label_selector

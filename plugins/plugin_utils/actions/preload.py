@@ -10,6 +10,7 @@ Whatever is not listed here still works, and only pays for its own imports.
 
 from __future__ import annotations
 
+import atexit
 import gc
 import os
 from importlib import import_module
@@ -25,6 +26,8 @@ FREQUENT = (
     "action.run_module",
     "module_utils.kube.cluster_info",
     "module_utils.kube.node",
+    "module_utils.verify.causes",
+    "module_utils.verify.checks",
     "plugin_utils.actions.in_process",
     "plugin_utils.actions.plan_action",
     "plugin_utils.actions.receipts",
@@ -52,7 +55,8 @@ def preload() -> None:
     # This parses and caches the specifications of all roles and playbooks.
     import_module(f"{PLUGINS}.plugin_utils.site.role_arguments").known_names()
     host_code_digest()
-    # All of this stays in use. Python's last garbage collection would otherwise delay the exit by walking through it.
+    # All of this stays in use, so no garbage collection needs to walk through it. At the exit, none is needed at all.
     gc.freeze()
+    atexit.register(gc.freeze)
     # A collection in a worker would write to every object that the main process has made since, and so copy its pages.
     os.register_at_fork(after_in_child=gc.freeze)

@@ -43,7 +43,7 @@ def step_names() -> list[str]:
 
 
 def step_class(name: str) -> type[StepAction]:
-    if name not in step_names():
+    if not (name.isidentifier() and (DIRECTORY / f"{name}.py").is_file()):
         raise InputError(
             "There is no such step",
             where="quorum.kubeadm.step",

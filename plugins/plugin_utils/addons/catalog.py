@@ -11,7 +11,8 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.install_order import install_order
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import VARIABLE, AddonRelease, parse_release
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import VARIABLE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import AddonRelease, parse_release
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.request import (
     AddonRequest,
     all_images,

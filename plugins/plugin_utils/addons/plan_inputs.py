@@ -13,10 +13,9 @@ from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.configured import ConfiguredAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.images import used_images
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.install_order import CLOUD_PROVIDER
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import CLOUD_PROVIDER, VARIABLE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.ports import mapped_ports
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import read_records
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import VARIABLE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Playbook, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import known_version

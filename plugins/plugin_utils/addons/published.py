@@ -14,10 +14,10 @@ from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.configured import ConfiguredAddon, configure
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import VARIABLE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.namespaces import DEFAULT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.objects import ClusterSize, Renderer
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import REMOVING, AddonRecord
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import VARIABLE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import first
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_taints, as_version

@@ -14,8 +14,9 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.configured import ConfiguredAddon
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import VARIABLE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.namespaces import DEFAULT
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import VARIABLE, AddonRelease
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import AddonRelease
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.request import AddonRequest, local_copies
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.secret_values import SHORTEST_GUESS, strings_in
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.steps import AddonFile, Step

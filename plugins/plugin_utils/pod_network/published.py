@@ -14,7 +14,6 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.secret_values import likely_secrets
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import manifest
@@ -30,7 +29,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.setting
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.pod_networks import RELEASES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software import helm
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.published_file import (
     SOURCES,
     PublishedFile,
@@ -51,6 +49,9 @@ def release_path(network: PodNetwork, sources: Mapping[str, Any]) -> str:
 
 def render_cilium(path: str, network: PodNetwork) -> list[Object]:
     """Render Cilium's chart. Its hooks are ordinary Jobs that some values need, so they are kept."""
+    from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.secret_values import likely_secrets  # noqa: PLC0415 - only Cilium needs it
+    from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software import helm  # noqa: PLC0415 - as above
+
     chart = helm.Chart(path, "Cilium", "cilium", "kube-system", network.kube_version, "kube_cni_cilium_values")
     return manifest.flatten(helm.template(chart, chart_values(network), list(likely_secrets(network.values))))
 

@@ -11,7 +11,6 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import scope
-from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.external_etcd import version_refusal
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS, VERIFY_FACTS
 
 
@@ -35,6 +34,8 @@ def etcd_from_plan(
 
 def etcd_upgrade_refusal(etcd: Mapping[str, Any], kube_version: str) -> str:
     """Why etcd cannot be upgraded to the version for this Kubernetes. Empty if it can. etcd: as in etcd_info."""
+    from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.external_etcd import version_refusal  # noqa: PLC0415 - every verify imports this file
+
     target = component(kube_version, "etcd")
     for member in etcd["members"]:
         if not member["healthy"]:

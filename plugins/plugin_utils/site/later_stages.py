@@ -36,7 +36,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.foreign import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import GROUP_NAMES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_actions import JOIN_CONTROL_PLANE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule import SiteRequest, stage_hosts
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule import (
+    CHECKED_BY_PLAN,
+    SiteRequest,
+    stage_hosts,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS, PLANES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -49,8 +53,6 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_ar
 FACTS = (MONITORING_FACTS, PREFLIGHT_FACTS)
 # The variables of the roles that configure a node while it is out of service.
 NODE_SETTINGS = ("containerd_", "kubelet_", "kube_bundle_", "kube_control_plane_", "kube_source")
-# The plan of site checks these stages itself, so that their findings are in its table.
-CHECKED_BY_PLAN = ("kubelets", "backups")
 Variables = Mapping[str, Any]
 
 

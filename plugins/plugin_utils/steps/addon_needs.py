@@ -18,7 +18,6 @@ from typing import Any
 from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.catalog import addon_kernel_modules
 
 SPEC: dict[str, Any] = {}
 
@@ -31,4 +30,8 @@ class Step(PlanAction):
             addons = self._templar.template(task_vars["kube_addons"])
         except AnsibleError:
             addons = []
+        if not addons:
+            return {"kernel_modules": []}
+        from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.catalog import addon_kernel_modules  # noqa: PLC0415 - only add-ons need their code
+
         return {"kernel_modules": addon_kernel_modules(addons)}

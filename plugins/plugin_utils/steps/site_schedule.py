@@ -20,6 +20,7 @@ Options:
 Results:
     members: For each host with work to do, its `name`, `groups` and `inputs`.
     stages: The hosts that `stage_check` checks, by stage.
+    checks_stages: Whether there are monitors, or etcd's members change. Otherwise `stage_check` has nothing to find.
     previews_addons: Whether this is a check of a new cluster, whose add-ons can be listed but not compared with the
         API.
     dry_run: Whether the API should check the pod network and the add-ons in a dry run.
@@ -35,12 +36,15 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.kubelet import joining_defaults
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.run_groups import SoftwareDelivery
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule import SiteRequest, SiteSchedule
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule import (
+    CHECKED_BY_PLAN,
+    SiteRequest,
+    SiteSchedule,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS, SITE_PLAN
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.later_stages import CHECKED_BY_PLAN
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.node_settings import control_plane_schedulable
 
 SPEC: dict[str, Any] = {
@@ -113,6 +117,7 @@ class Step(PlanAction):
                 {"name": name, "groups": groups, "inputs": inputs(name)} for name, groups in schedule.groups().items()
             ],
             "stages": {stage: hosts for stage, hosts in schedule.stages().items() if stage not in CHECKED_BY_PLAN},
+            "checks_stages": schedule.needs_stage_check(),
             "dry_run": schedule.needs_dry_run(),
             "previews_addons": plan["state"] == NEW and task_vars["ansible_check_mode"] and not options["restores"],
             "checks_control_planes": checks_control_planes,

@@ -40,7 +40,7 @@ def test_site_without_changes_reads_each_host_once(tmp_path: Path) -> None:
     assert [call.arguments["diagnosis"] for call in plays.of("cluster_verify")] == ["none"]
     tasks = tasks_by_host(plays)
     assert (tasks["w1"], tasks["w2"]) == (1, 1), "a task on every worker costs minutes in a large cluster"
-    assert sum(tasks.values()) <= 42
+    assert sum(tasks.values()) <= 39
     assert plays_with_hosts(plays) <= 10
 
 

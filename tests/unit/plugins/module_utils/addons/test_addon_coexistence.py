@@ -14,10 +14,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.apply_plan i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.apply_report import describe
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.apply_run import apply_addon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.conditions import Condition, evaluate
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import LABEL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import (
     APPLIED,
     APPLYING,
-    LABEL,
     config_map,
     read_records,
 )

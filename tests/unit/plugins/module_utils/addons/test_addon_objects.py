@@ -12,8 +12,8 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.images import parse_image
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import LABEL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.patches import merge
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import LABEL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.manifest import load_manifest
 from tests.unit.addon_world import DIGEST, IMAGE, SELECTOR, addon_file, by_kind, container, render, thing, workload

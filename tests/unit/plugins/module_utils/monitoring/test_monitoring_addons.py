@@ -15,11 +15,10 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.conditions import Condition
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import LABEL, RECORDS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import (
     APPLYING,
     KEY,
-    LABEL,
-    RECORDS,
     AddonRecord,
     ObjectRef,
     config_map,

@@ -12,11 +12,10 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.action.addon_verify import hide
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.conditions import Condition
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import LABEL, RECORDS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.proof_spec import VolumeProof
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import (
     APPLYING,
-    LABEL,
-    RECORDS,
     REMOVING,
     AddonRecord,
     ObjectRef,

@@ -9,8 +9,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.objects import KINDS
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import LABEL
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import KINDS, LABEL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.addons import check_addons
 
