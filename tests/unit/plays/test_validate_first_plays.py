@@ -104,6 +104,14 @@ def rocky_worker(folder: Path) -> Rehearsal:
     return plays
 
 
+def rocky_monitor(folder: Path) -> Rehearsal:
+    """A dedicated monitor is outside the plan's play, so only the check of the later stages reads it."""
+    plays = serving(folder)
+    facts = plays.answers["node_info"]
+    facts["monitor1"] = {"node": {**facts["w2"]["node"], "os": ROCKY}}
+    return plays
+
+
 def member_down(plays: Rehearsal, name: str) -> Rehearsal:
     """All hosts report the same list of members."""
     members = plays.answers["node_info"][name]["node"]["etcd"]["etcd"]["members"]
@@ -223,7 +231,9 @@ class Case:
         plays.variables |= self.variables
         plays.answers |= {module: dict(answer) for module, answer in self.answers.items()}
         inventory = plays.inventory()
-        inventory["all"]["children"]["kube_monitor"] = {"hosts": {name: {} for name in self.monitors}}
+        dedicated = {"ansible_host": "10.0.0.200", "ansible_connection": "local"}
+        monitors = {name: {} if name in plays.world.hosts else dedicated for name in self.monitors}
+        inventory["all"]["children"]["kube_monitor"] = {"hosts": monitors}
         plays.inventory_file = str(folder / "inventory.yml")
         Path(plays.inventory_file).write_text(yaml.safe_dump(inventory))
         return plays
@@ -232,6 +242,7 @@ class Case:
 CASES = (
     Case("adopt", "containerd_runtimes", hand_built, variables=RUNTIMES),
     Case("site", "w2: it runs Rocky Linux 9.4, but monitoring has packages only", rocky_worker, monitors=("lb1",)),
+    Case("site", "monitor1: it runs Rocky Linux 9.4", rocky_monitor, monitors=("monitor1",)),
     Case("add_nodes", "denied request", new_worker, "nodes=w3", answers={"kube_apply": {"*": DENIED}}),
     Case("add_nodes", "cp4: it cannot join etcd", growing_stacked, "nodes=cp4,cp5"),
     Case("scale_etcd", "etcd4: it cannot join etcd", growing_external),

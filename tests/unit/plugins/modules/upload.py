@@ -11,6 +11,8 @@ from pathlib import Path
 from tests.ansible_run import PlayRun, run_tasks
 
 KIB = 1024
+# The login and the framing of the packets, as `ssh -v` counts them.
+SSH_OVERHEAD = 4 * KIB
 
 
 def run_node_info(folder: Path, **options: object) -> PlayRun:
@@ -23,4 +25,4 @@ def compressed_size(run: PlayRun) -> int:
     """OpenSSH compresses with zlib at level 6, and flushes after each packet."""
     stream, sent = zlib.compressobj(6), run.sent.encode()
     packets = (sent[start : start + 32 * KIB] for start in range(0, len(sent), 32 * KIB))
-    return sum(len(stream.compress(packet) + stream.flush(zlib.Z_PARTIAL_FLUSH)) for packet in packets)
+    return SSH_OVERHEAD + sum(len(stream.compress(packet) + stream.flush(zlib.Z_PARTIAL_FLUSH)) for packet in packets)
