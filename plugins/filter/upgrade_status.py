@@ -5,14 +5,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
 from typing import Any
 
 
-def pending_addons(cluster: Mapping[str, Any], names: Collection[str], version: str) -> list[str]:
+def pending_addons(*arguments: Any, **keywords: Any) -> list[str]:
     from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import kubeadm_checks  # noqa: PLC0415 - Ansible imports all filters in every run
 
-    return kubeadm_checks.pending_addons(cluster, names, version)
+    return kubeadm_checks.pending_addons(*arguments, **keywords)
 
 
 class FilterModule:
