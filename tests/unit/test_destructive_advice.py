@@ -191,7 +191,7 @@ def test_a_removal_offers_no_recovery_while_etcd_has_quorum() -> None:
 def test_a_snapshot_is_offered_only_if_no_host_can_have_data(given_up: tuple[str, ...], is_offered: bool) -> None:
     hosts = (blank("cp1"), away("cp2"), away("cp3"))
     recovery = plan_recovery(hosts, RecoverRequest(lost=given_up), NOW).refusals
-    restore = host_problems([RestoreHost(**vars(host)) for host in hosts], [], RestoreRequest("s.db", lost=given_up))
+    restore = host_problems([RestoreHost(**vars(host)) for host in hosts], RestoreRequest("s.db", lost=given_up))
     for refusals in (recovery, restore):
         assert refusals
         assert any("snapshot=PATH" in refusal for refusal in refusals) is is_offered

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR
+from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER, LOAD_BALANCER_CERTIFICATES, MONITOR
 from ..common import pem, x509
 from ..common.findings import Finding, fatal
 from ..common.next_steps import (
@@ -125,7 +125,9 @@ def _is_member(facts: RotationFacts, machine: RotationMachine) -> bool:
 
 def is_absent(machine: RotationMachine) -> bool:
     """Whether it is down or wiped. A monitor that has not been set up yet needs no files."""
-    return bool(machine.problem) or not (machine.files or machine.roles == (MONITOR,))
+    # A node gets the CA of its local proxy before it joins.
+    proxy_files = set() if LOAD_BALANCER in machine.roles else {ca.path for ca in LOAD_BALANCER_CERTIFICATES}
+    return bool(machine.problem) or not (machine.files.keys() - proxy_files or machine.roles == (MONITOR,))
 
 
 def _how_to_replace_balancer(machine: RotationMachine, repair: NextStep) -> NextStep:

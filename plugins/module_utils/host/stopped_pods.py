@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common import paths
-from ..common.next_steps import OR, NextStep, Playbook
+from ..common.next_steps import OR, Manual, NextStep, Playbook
 from ..common.unchecked import mapping
 from .atomic_write import make_folders, write_file
 from .etcd_start import DATA_DIR
@@ -56,8 +56,16 @@ class StoppedPods:
                 OR,
                 ". If restore_etcd or recover_quorum was interrupted, repeat its command",
             )
-        # Only this playbook restarts an API server without leaving a record.
-        return NextStep("Resume it: ", Playbook("rotate_encryption_key"))
+        # These playbooks stop an API server without leaving a record, and neither can finish the other's work.
+        return NextStep(
+            Manual("Repeat the command that was interrupted", host),
+            OR,
+            ". That is ",
+            Playbook("rotate_encryption_key"),
+            OR,
+            ", or the removal or replacement of this host, such as ",
+            Playbook("remove_node", nodes=host),
+        )
 
 
 def _components(host: Host, folder: str) -> set[str]:

@@ -56,7 +56,7 @@ def _certificates(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[
 
 def _is_blank(machine: PoweredMachine) -> bool:
     """A reinstalled node would never become healthy."""
-    kubelet = machine.services.get("kubelet")
+    kubelet = machine.services.get("kubelet.service")
     return kubelet is not None and kubelet.active != "active" and not machine.facts.kubernetes.has_kubelet_conf
 
 

@@ -100,11 +100,12 @@ def _members(hosts: Sequence[RestoreHost], request: RestoreRequest) -> list[Rest
     return [host for host in hosts if host.can_run_etcd and host.name not in request.lost]
 
 
-def host_problems(hosts: Sequence[RestoreHost], members: Sequence[RestoreHost], request: RestoreRequest) -> list[str]:
+def host_problems(hosts: Sequence[RestoreHost], request: RestoreRequest) -> list[str]:
     """Reasons to refuse that do not depend on the snapshot."""
     voters = sorted({name for host in hosts for name in host.voters} | {host.name for host in hosts})
     problems = unfenced_problems(hosts, voters, request.lost, "lost_nodes") + outsider_problems(hosts)
-    if not members and not unread_hosts(hosts, request.lost):
+    # A host that is wrongly listed as lost still has its data.
+    if not any(host.can_run_etcd for host in hosts) and not unread_hosts(hosts, request.lost):
         problems.append(
             NextStep(
                 "no host has an etcd that can be started. If all control planes are lost, restore the whole cluster: ",
@@ -149,7 +150,7 @@ def plan_restore(
     """`new_token` is a cluster token that was never used before. `controller` is only a source of the snapshot."""
     report = [describe_restore_host(host, now) for host in hosts]
     members = _members(hosts, request)
-    refusals = host_problems(hosts, members, request)
+    refusals = host_problems(hosts, request)
     source, problem = choose_snapshot([*hosts, controller] if controller else hosts, request)
     if source is None or not members:
         return RestorePlan(report=tuple(report), refusals=(*refusals, *([problem] if problem else [])))

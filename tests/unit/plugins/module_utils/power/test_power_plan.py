@@ -365,7 +365,7 @@ def test_startup_continues_without_a_minority() -> None:
 
 
 def test_startup_does_not_wait_for_a_reinstalled_node() -> None:
-    stopped = {"services": {"kubelet": {"active": "inactive", "starts_at_boot": False}}}
+    stopped = {"services": {"kubelet.service": {"active": "inactive", "starts_at_boot": False}}}
     joined = {"facts": {"kubernetes": {"kubelet_conf": {"server": "https://192.0.2.100:6443"}}}}
     plan = plan_startup(cluster_of("cp1 w1 w2 lb1", w1=stopped, w2=stopped | joined))
     assert (found(plan, "warning"), plan.groups["kube_startup"]) == ({("w1", "reinstalled")}, ["cp1", "w2", "lb1"])
