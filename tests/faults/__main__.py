@@ -54,7 +54,7 @@ from tests.faults.reports.storing import record
 from tests.faults.runs import anywhere, pairs
 from tests.faults.runs.interrupted import POINTS, try_point
 from tests.faults.security import own_ca, renewal, reset_keys, rotate_ca, rotate_key, secret_search
-from tests.faults.simulation import model, soak
+from tests.faults.simulation import model, planted, soak
 from tests.faults.supplied import supplied, supplied_cluster
 from tests.faults.support.cases import FaultCase
 from tests.faults.upgrade import debian_13, lifecycle, previews, released, upgrades
@@ -324,6 +324,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "etcd-truth": etcd_rows,
     "snapshot-flips": damaged_snapshots,
     "model": modeled,
+    "planted-bugs": lambda _settings, work, _args: map(asdict, planted.rows(work)),
     "soak": soaked,
     "restore": in_parts(restore.MACHINES, restore.CPUS, lambda site, only: restore.RestoreCampaign(site, only).steps()),
     "retired-key": on_lab(
@@ -500,7 +501,7 @@ def main() -> int:
     try:
         good = run(settings, names, args)
     finally:
-        if not args.keep and names != ["model"]:
+        if not args.keep and not {*names} <= {"model", "planted-bugs"}:
             nodes.down(settings)
     return int(not good)
 

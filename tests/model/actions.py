@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
@@ -30,25 +30,36 @@ class Create(Action):
 
 @dataclass(frozen=True, init=False, repr=False)
 class Play(Action):
-    """Run a playbook. With `stop_at`, the run dies right after that step, as if its host had lost power briefly."""
+    """Run a playbook.
+
+    With `stop_at`, the run dies right after that step, as if its host had lost power briefly. With `outage`, a pair of
+    a host and a step, that machine loses power right after the step and stays off, and the run continues.
+    """
 
     playbook: str
     options: Mapping[str, Any] = field(hash=False)
     stop_at: str
+    outage: tuple[str, ...]
 
-    def __init__(self, playbook: str, /, stop_at: str = "", **options: Any) -> None:
-        vars(self).update(playbook=playbook, options=options, stop_at=stop_at)
+    def __init__(self, playbook: str, /, stop_at: str = "", outage: Sequence[str] = (), **options: Any) -> None:
+        vars(self).update(playbook=playbook, options=options, stop_at=stop_at, outage=tuple(outage))
 
     def stopped_at(self, step: str) -> Play:
-        return Play(self.playbook, step, **self.options)
+        return Play(self.playbook, step, self.outage, **self.options)
+
+    def losing(self, host: str, step: str) -> Play:
+        return Play(self.playbook, self.stop_at, (host, step), **self.options)
+
+    def undisturbed(self) -> Play:
+        return Play(self.playbook, **self.options)
 
     def with_options(self, **options: Any) -> Play:
-        return Play(self.playbook, self.stop_at, **{**self.options, **options})
+        return Play(self.playbook, self.stop_at, self.outage, **{**self.options, **options})
 
     def __repr__(self) -> str:
-        options = {**self.options, **({"stop_at": self.stop_at} if self.stop_at else {})}
-        words = [json.dumps(self.playbook), *(f"{name}={value!r}" for name, value in options.items())]
-        return f"Play({', '.join(words)})"
+        faults = {name: value for name, value in (("stop_at", self.stop_at), ("outage", self.outage)) if value}
+        words = (f"{name}={value!r}" for name, value in {**self.options, **faults}.items())
+        return f"Play({', '.join((json.dumps(self.playbook), *words))})"
 
 
 @dataclass(frozen=True)
@@ -114,5 +125,5 @@ def parse_action(entries: Mapping[str, Any]) -> Action:
     values = dict(entries)
     kind = {kind.__name__: kind for kind in Action.__subclasses__()}[values.pop("type")]
     if kind is Play:
-        return Play(values["playbook"], values["stop_at"], **values["options"])
+        return Play(values["playbook"], values["stop_at"], values.get("outage", ()), **values["options"])
     return kind(**values)

@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.cluster import CLUSTER_INFO, EXTENSION
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import EXTEND, parse_record
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import KUBELET_CONF
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import ROTATION_CONFIG_MAP
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import CA_ROTATION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, COMPONENTS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, COMPONENTS, ETCD
 from tests.model import manifests
+from tests.model.inventory import PROXIES
 from tests.model.kubeadm import CA
 from tests.model.machine import Machine
 from tests.model.run import Run
@@ -55,6 +58,42 @@ def stranded_nodes(world: World) -> Iterator[str]:
             yield f"the proxy on {machine.name} has no live backend"
 
 
+def is_api_available(world: World) -> bool:
+    """Whether clients reach an API server: through the VIP, or without one, through a node's proxy."""
+    vips = {vip for machine in world.machines.values() if machine.balancer for vip in machine.balancer.vips}
+    if vips and not world.inventory.variables[PROXIES]:
+        return any(map(world.api_at, vips))
+    return any(world.live_backends(machine) for machine in world.machines.values() if machine.is_on) or any(
+        map(world.api_at, vips)
+    )
+
+
+def withheld(before: World, after: World) -> list[str]:
+    """What a run has left out of service, if the API is down only because of that."""
+    if is_api_available(after):
+        return []
+    undone, names = after.copy(), []
+    for name, machine in undone.machines.items():
+        earlier, now = before.machines[name].balancer, machine.balancer
+        if machine.is_on and earlier and now:
+            names += [f"{server} drained on {name}" for server in sorted(now.drained - earlier.drained)]
+            names += [f"keepalived stopped on {name}"] if now.has_released_vip > earlier.has_released_vip else []
+            machine.balancer = replace(now, drained=earlier.drained, has_released_vip=earlier.has_released_vip)
+    undone.settle()
+    return names if is_api_available(undone) else []
+
+
+def stopped_fenced_members(world: World) -> set[str]:
+    return {name for name, machine in world.machines.items() if machine.is_fenced and machine.pod(ETCD) is None}
+
+
+def check_fences(stopped: Iterable[str], world: World, cause: str) -> None:
+    """A member that starts on discarded data accepts writes that are lost, or forms a second cluster."""
+    for name in sorted(stopped):
+        if world.machines[name].is_fenced and world.machines[name].pod(ETCD):
+            raise ViolationError("a fenced member stays stopped", f"{cause} has started etcd on {name}")
+
+
 def rotation_disagreement(world: World) -> str:
     """Empty if the hosts and the cluster agree on whether a CA rotation is in progress. The API may be down."""
     logs = [machine.etcd.log for machine in world.machines.values() if machine.etcd]
@@ -92,25 +131,46 @@ class RunWatch:
 
     def __init__(self, before: World, run: Run) -> None:
         self.before, self.run, self.world = before, run, run.world
-        self.has_quorum = before.log is not None
         self.first_change = ""
-        self.stranded = set(stranded_nodes(before))
+        self.has_caused_outage = False
+        self.accept(before)
+
+    def accept(self, world: World) -> None:
+        """Compare the next step with this state. Call it after a fault, whose effects are not the run's either."""
+        self.has_quorum, self.has_api = world.log is not None, is_api_available(world)
+        self.stranded, self.fenced = set(stranded_nodes(world)), stopped_fenced_members(world)
+        self.has_backends = bool(world.ready_apis)
+
+    def _may_cause_outage(self) -> bool:
+        run = self.run
+        return run.playbook in STOP_ETCD or bool(run.option("allow_downtime")) or run.is_surprised
 
     def after_step(self, step: str) -> None:
-        run, has_quorum = self.run, self.world.log is not None
+        run, world, cause = self.run, self.world, f'the step "{step}" of {self.run.playbook}'
         if not run.is_before_the_plan:
             self.first_change = self.first_change or step
-        if self.has_quorum and not has_quorum and run.playbook not in STOP_ETCD and not run.option("allow_downtime"):
-            raise ViolationError("quorum is kept", f"{run.playbook} has lost it with the step {step}")
-        if self.world.is_split and not self.before.is_split:
-            raise ViolationError("quorum is kept", f"{run.playbook} has started a second etcd cluster")
-        self.has_quorum = has_quorum
-        if run.playbook not in STOP_ETCD and (stranded := set(stranded_nodes(self.world)) - self.stranded):
-            raise ViolationError("nodes keep a backend", f"after the step {step}, {', '.join(sorted(stranded))}")
+        check_fences(self.fenced, world, cause)
+        if world.is_split and not self.before.is_split:
+            raise ViolationError("quorum is kept", f"{cause} has started a second etcd cluster")
+        if self.has_quorum and world.log is None and not self._may_cause_outage():
+            raise ViolationError("quorum is kept", f"{cause} has lost it")
+        if self.has_api and not is_api_available(world):
+            self.has_caused_outage = True
+            if not self._may_cause_outage():
+                raise ViolationError("the API stays available", f"{cause} has taken it down")
+        stranded = set(stranded_nodes(world)) - self.stranded
+        if stranded and self.has_backends and run.playbook not in STOP_ETCD and not run.is_surprised:
+            raise ViolationError("nodes keep a backend", f"after {cause}, {', '.join(sorted(stranded))}")
+        self.accept(world)
+
+    def after_failure(self) -> None:
+        """A killed run cannot put anything back, but one that fails can."""
+        if left_out := withheld(self.before, self.world):
+            raise ViolationError("the API stays available", f"{self.run.playbook} has left {', '.join(left_out)}")
 
     def after_run(self, *, is_refused: bool, has_passed: bool, message: str) -> None:
         playbook = self.run.playbook
-        if is_refused and self.first_change:
+        if is_refused and self.first_change and not self.run.failed_machine:
             found = f"{playbook} is refused after the step {self.first_change}: {message}"
             raise ViolationError("a refusal precedes the first change", found)
         for invariant, find in (("mounted files exist", missing_mounts), ("version skew is valid", version_skew)):
@@ -118,10 +178,20 @@ class RunWatch:
                 raise ViolationError(invariant, f"after {playbook}, {', '.join(new)}")
         for name, machine in self.world.machines.items():
             if machine.joins > self.before.machines[name].joins:
+                self._check_rotation(machine)
                 self._check_joined(machine)
         disagreement = rotation_disagreement(self.world)
         if has_passed and disagreement and not rotation_disagreement(self.before):
             raise ViolationError("records agree", f"after {playbook}, {disagreement}")
+
+    def _check_rotation(self, joined: Machine) -> None:
+        """A rotation that has not prepared a node would drop the CA of its certificates. An extension drops none."""
+        machines = (self.world.machines[name] for name in self.world.inventory.hosts)
+        records = {machine.name: machine.files.get(CA_ROTATION) for machine in machines if machine.is_on}
+        rotating = [name for name, text in records.items() if text and parse_record(text).rotation.mode != EXTEND]
+        if rotating and joined.name not in rotating:
+            found = f"{joined.name} has joined without the record of the CA rotation on {', '.join(rotating)}"
+            raise ViolationError("records agree", found)
 
     def _check_joined(self, machine: Machine) -> None:
         """During a rolling change the others differ, so it is enough to match one of them, or the inventory."""

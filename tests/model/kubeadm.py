@@ -170,21 +170,27 @@ def _join(machine: Machine, documents: Documents) -> None:
     _require(machine.name in world.working_kubelets, "the API server does not become healthy")
 
 
+def _log(world: World) -> Log:
+    if world.log is None:
+        raise KubeadmExitError("etcd has no quorum")
+    return world.log
+
+
 def _join_etcd(machine: Machine, manifest: str) -> None:
     world = machine.world
-    assert world.log
-    member = world.log.member_on(machine.name)
+    log = _log(world)
+    member = log.member_on(machine.name)
     if member is None:
-        _require(world.log.voters == world.log.members, "etcdserver: too many learner members in cluster")
-        identity = f"{hash((world.log.cluster_id, world.log.index)) % 2**32:x}"
+        _require(log.voters == log.members, "etcdserver: too many learner members in cluster")
+        identity = f"{hash((log.cluster_id, log.index)) % 2**32:x}"
         member = Member(identity, machine.name, is_learner=True, has_started=False)
-        world.set_members([*world.log.members, member], f"{machine.name}: kubeadm adds the learner")
+        world.set_members([*log.members, member], f"{machine.name}: kubeadm adds the learner")
     if machine.etcd is None:
         _require(not member.has_started, "etcd: member has already been bootstrapped")
-        machine.set_etcd(DataDir(member.id, world.log))
+        machine.set_etcd(DataDir(member.id, _log(world)))
     machine.write_manifest(ETCD, manifest)
     _require(machine.etcd and machine.etcd.member_id == member.id, "etcd: the member has been permanently removed")
-    members = [replace(other, is_learner=False) if other.id == member.id else other for other in world.log.members]
+    members = [replace(other, is_learner=False) if other.id == member.id else other for other in _log(world).members]
     world.set_members(members, f"{machine.name}: kubeadm promotes the learner")
 
 

@@ -80,6 +80,8 @@ class Balancer:
     # The VIP that the inventory has comes first.
     vips: tuple[str, ...]
     drained: frozenset[str] = frozenset()
+    # keepalived is stopped, until it is started or the machine boots.
+    has_released_vip: bool = False
 
 
 @cache
@@ -121,6 +123,8 @@ class Machine(Files):
         self.registers = False
         self.etcd: DataDir | None = None
         self.restored_etcd: DataDir | None = None
+        # A restore or a recovery has stopped this member. Only that operation may start it.
+        self.is_fenced = False
         self.balancer: Balancer | None = None
         # The static pods that have started before their certificates were replaced.
         self.stale_pods: frozenset[str] = frozenset()
@@ -133,6 +137,9 @@ class Machine(Files):
     def fingerprint(self) -> int:
         values = (value for name, value in vars(self).items() if name not in ("world", "files"))
         return hash((frozenset(self.files.items()), *values))
+
+    def call(self, module: str) -> None:
+        self.world.call(module, self.name)
 
     def changed(self, step: str) -> None:
         self.world.changed(f"{self.name}: {step}")
@@ -159,9 +166,11 @@ class Machine(Files):
 
     def reset(self) -> None:
         """What node_reset leaves: the binaries, and etcd's data under another name."""
+        self.call("node_reset")
         for path in self.below(*CLUSTER_DIRECTORIES):
             del self.files[path]
         self.set_etcd(None)
+        self.is_fenced = False
         self.restored_etcd, self.balancer, self.stale_pods = None, None, frozenset()
         self.changed("reset")
 
@@ -181,6 +190,10 @@ class Machine(Files):
     def restart_kubelet(self) -> None:
         self.start_kubelet()
         self.changed("restart the kubelet")
+
+    @property
+    def boot_id(self) -> str:
+        return f"{self.name}-{self.boots}/1"
 
     def power_off(self) -> None:
         self.is_on, self.stale_pods = False, frozenset()

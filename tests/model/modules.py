@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import asdict
 from functools import lru_cache
 from typing import Any
 
@@ -13,9 +14,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.health import Sample, build_sample
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.member_probe import MemberProbe
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_kubernetes
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.systemd import unit_name
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import cluster_info as api_objects
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, ETCD
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import haproxy_servers, local_proxy
+from ansible_collections.quorum.kubeadm.plugins.module_utils.power import record
+from ansible_collections.quorum.kubeadm.plugins.module_utils.power.health import SERVICES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import read_haproxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import running_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import endpoint_of
@@ -66,7 +70,9 @@ def readyz(world: World, url: str) -> int | None:
 def _units(machine: Machine) -> Result:
     names = ["containerd", "kubelet"] if KUBELET_CONF in machine.files else []
     names += ["haproxy"] if machine.proxy_backends else []
-    return {name: {"active": "active"} for name in (*names, *(("haproxy", "keepalived") if machine.balancer else ()))}
+    if machine.balancer:
+        names += ["haproxy"] if machine.balancer.has_released_vip else ["haproxy", "keepalived"]
+    return {name: {"active": "active"} for name in names}
 
 
 def node_info(
@@ -161,6 +167,19 @@ def lb_backend(machine: Machine) -> Result:
             name, "", admin, machine.world.is_backend_up(machine, name), 0, ""
         )
     return haproxy_servers.report(servers)
+
+
+def machine_info(machine: Machine, role: str) -> Result:
+    if not machine.is_on:
+        return UNREACHABLE
+    running = _units(machine)
+    enabled = [*running, "keepalived"] if machine.balancer else running
+    services = {
+        unit_name(name): {"active": "active" if name in running else "inactive", "starts_at_boot": name in enabled}
+        for name in SERVICES[role]
+    }
+    state = {"boot": machine.boot_id, "record": asdict(record.read_record(machine))}
+    return {"machine": {**state, "services": services, "backends_up": lb_backend(machine).get("backends_up", 0)}}
 
 
 def cluster_info(world: World, api_urls: Sequence[str]) -> Result:

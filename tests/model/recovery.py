@@ -1,18 +1,23 @@
 """An operator who follows the printed next steps, and the invariant that this leads to a healthy cluster.
 
-The operator reads the actions of a NextStep, and never its words. Where several are printed, the recommended one is
-tried first, and the others if it leads nowhere. Beyond that, the operator knows only these things:
+The operator reads the actions of a NextStep, and never its words. The recommended one comes first, and no run can be
+undone: an alternative is tried only in the state that the recommendation has left. Beyond that, the operator knows only
+these things:
 
 - Manual work means to repair the hardware: power a machine on, or put a fresh one in place of a lost one. It also means
   to take a flag out of the inventory that makes the API server exit.
-- A command that was interrupted or has failed can be run again, and so can verify.
+- A command that was interrupted or has failed can be run again, and so can verify. If a playbook fails halfway, the
+  operator tries something else until verify reports other problems.
 - A removed machine is taken out of the inventory.
 - No snapshot is restored, and no machine is reset, as long as a control plane has etcd's data.
+
+A recommendation is harmful if it is such a restore or reset, resets a working node, or takes a working API down.
+The exception is downtime that the command names, in a cluster that is too small to avoid it.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import next_steps
@@ -24,7 +29,8 @@ from tests.model.actions import PREVIEWED, Action, Play
 from tests.model.drivers.backup import LATEST
 from tests.model.drivers.playbooks import DRIVERS
 from tests.model.inventory import ADDRESSES, API_FLAGS, DEFAULTS, UNKNOWN_FLAG, VERSION
-from tests.model.simulation import PASSED, Outcome, apply
+from tests.model.observation import observe
+from tests.model.simulation import FAILED, PASSED, Outcome, apply
 from tests.model.world import World
 
 # The number of runs that may change something. Each machine that has lost its disk adds one.
@@ -32,6 +38,7 @@ MAX_RUNS = 5
 # The operator gives up after trying this many commands, including those that led nowhere.
 MAX_TRIES = 40
 VERIFY = Play("verify")
+HARMLESS = "the first recommendation does no harm"
 # What the operator does next, in order. Manual work depends on the state at that time.
 Way = tuple[Action | next_steps.Manual, ...]
 
@@ -52,10 +59,14 @@ def carried_out(world: World, action: Action | next_steps.Manual) -> list[Action
     return repairs(world) if isinstance(action, next_steps.Manual) else [action]
 
 
+def _discards_data(world: World, play: Play) -> bool:
+    has_data = any(world.machines[name].etcd and not world.machines[name].is_lost for name in world.inventory.hosts)
+    return has_data and (play.playbook == "reset" or "PATH" in play.options.values())
+
+
 def _filled_in(world: World, play: Play) -> Play | None:
     """Replace the values in capitals. None if the operator would not run this command."""
-    has_data = any(world.machines[name].etcd and not world.machines[name].is_lost for name in world.inventory.hosts)
-    if play.playbook not in DRIVERS or (has_data and (play.playbook == "reset" or "PATH" in play.options.values())):
+    if play.playbook not in DRIVERS or _discards_data(world, play):
         return None
     known = {"PATH": LATEST, "KUBE_CLUSTER_NAME": "kubernetes"}
     options = {name: known.get(value, value) for name, value in play.options.items()}
@@ -78,7 +89,7 @@ def _inventory_edit(action: NextAction) -> Action | None:
 def _translate(world: World, action: NextAction, last: Play) -> Action | next_steps.Manual | None:
     """None if the operator cannot do this in the model."""
     if isinstance(action, next_steps.Playbook):
-        return None if action.check else _filled_in(world, Play(action.name, "", **action.options))
+        return None if action.check else _filled_in(world, Play(action.name).with_options(**action.options))
     if isinstance(action, next_steps.Rerun):
         return _filled_in(world, last.with_options(**action.options))
     if isinstance(action, next_steps.Shell) and action.command == RELOAD_HAPROXY:
@@ -88,81 +99,120 @@ def _translate(world: World, action: NextAction, last: Play) -> Action | next_st
     return _inventory_edit(action)
 
 
-def ways_of(world: World, steps: Iterable[NextStep], last: Play) -> list[Way]:
-    """The recommended alternatives come first. Advice without actions counts as manual work."""
+def _ranked_ways(world: World, steps: Iterable[NextStep], last: Play) -> dict[Way, int]:
+    """Each way that the operator can take, with its best position in a step. 0 is a recommendation."""
     ranked = sorted(
         ((rank, way) for step in steps for rank, way in enumerate(step.alternatives or [(next_steps.Manual(step),)])),
         key=lambda entry: entry[0],
     )
-    ways: list[Way] = []
-    for _rank, alternative in ranked:
-        translated = (_translate(world, action, last.stopped_at("")) for action in alternative)
+    ways: dict[Way, int] = {}
+    for rank, alternative in ranked:
+        translated = (_translate(world, action, last.undisturbed()) for action in alternative)
         way = tuple(action for action in translated if action is not None)
-        if len(way) == len(alternative) and way not in ways:
-            ways.append(way)
+        if len(way) == len(alternative):
+            ways.setdefault(way, rank)
     return ways
+
+
+def ways_of(world: World, steps: Iterable[NextStep], last: Play) -> list[Way]:
+    """The recommended alternatives come first. Advice without actions counts as manual work."""
+    return list(_ranked_ways(world, steps, last))
+
+
+def _check_recommendation(outcome: Outcome, last: Play) -> None:
+    """The operator would skip these commands, but a user who trusts the first thing printed would not."""
+    recommended = next((step.alternatives[0] for step in outcome.next_steps[:1] if step.alternatives), ())
+    for action in recommended:
+        play = None
+        if isinstance(action, next_steps.Playbook) and not action.check:
+            play = Play(action.name).with_options(**action.options)
+        elif isinstance(action, next_steps.Rerun) and action.options:
+            play = last.with_options(**action.options)
+        if play and _discards_data(outcome.world, play):
+            raise invariants.ViolationError(HARMLESS, f"etcd's data exists, but it is: {outcome.next_steps[0]}")
+
+
+def _check_effects(before: World, play: Play, outcome: Outcome) -> None:
+    is_too_small = before.log is not None and len(before.log.voters) < 3
+    if outcome.has_caused_outage and not (is_too_small and play.options.get("allow_downtime")):
+        raise invariants.ViolationError(HARMLESS, f"{play} has taken a working API down")
+    for name in before.working_kubelets:
+        if f"{name}: reset" in outcome.steps and not before.machines[name].is_fenced:
+            raise invariants.ViolationError(HARMLESS, f"{play} has reset {name}, which was working")
 
 
 @dataclass
 class Operator:
-    # The commands that were interrupted or have failed, the latest first.
+    world: World
+    # The commands that the operator has chosen, and that were interrupted or have failed. The latest comes first.
     unfinished: Sequence[Play]
-    # The most runs that were left when a state was reached, and when a command was run in a state.
-    seen: dict[tuple[int, str], int] = field(default_factory=dict)
+    # The playbooks that the operator has chosen. Advice to repeat one is not to blame for what it is meant to do.
+    chosen: Collection[str]
+    runs_left: int
+    # What the runs in the current state have printed, the latest first, with the ranks.
+    printed: list[tuple[Way, int]] = field(default_factory=list)
+    # The operator does not repeat a way while the cluster looks the same.
+    tried: set[tuple[object, Way]] = field(default_factory=set)
+    # The playbooks that have failed halfway, each with what verify has reported afterwards.
+    failed: set[tuple[str, str]] = field(default_factory=set)
+    path: list[Action] = field(default_factory=list)
     log: list[str] = field(default_factory=list)
-    tries: int = 0
 
-    def _is_new(self, world: World, what: str, runs_left: int) -> bool:
-        key = world.fingerprint(), what
-        is_new = self.seen.get(key, -1) < runs_left
-        self.seen[key] = max(self.seen.get(key, -1), runs_left)
-        return is_new
+    def read(self, outcome: Outcome, last: Play) -> list[tuple[Way, int]]:
+        _check_recommendation(outcome, last)
+        return list(_ranked_ways(self.world, outcome.next_steps, last).items())
 
-    def _note(self, path: Sequence[Action], text: str) -> None:
-        self.log.append(f"{'  ' * len(path)}{text[:400]}")
+    def recover(self) -> bool:
+        """Returns whether the cluster has become healthy."""
+        while True:
+            verified = apply(self.world, VERIFY)
+            problems = [verified.message] if verified.status != PASSED else list(remaining_work(self.world))
+            if not problems:
+                return self.runs_left >= 0
+            self.log.append(f"verify: {'; '.join(problems)[:400]}")
+            state = verified.message, observe(self.world), self.world.inventory
+            untried = (way for way in self._ways(verified) if (state, way) not in self.tried)
+            way = next((way for way in untried if not self._would_fail_again(way, verified)), None)
+            if way is None or self.runs_left < 0 or len(self.tried) >= MAX_TRIES:
+                return False
+            self.tried.add((state, way))
+            self._follow(way)
 
-    def _options(self, world: World, printed: Sequence[Way], verified: Outcome) -> Iterator[Way]:
-        yield from printed
-        yield from ways_of(world, verified.next_steps, VERIFY)
+    def _would_fail_again(self, way: Way, verified: Outcome) -> bool:
+        first = next((action for entry in way for action in carried_out(self.world, entry)), None)
+        return isinstance(first, Play) and (first.playbook, verified.message) in self.failed
+
+    def _ways(self, verified: Outcome) -> Iterator[Way]:
+        """An alternative has a condition, such as "if it is lost", so it is the last resort."""
+        advice = [*self.printed, *self.read(verified, VERIFY)]
+        yield from (way for way, rank in advice if rank == 0)
         yield from ((play,) for play in self.unfinished)
+        yield from (way for way, rank in advice if rank > 0)
 
-    def search(self, world: World, printed: Sequence[Way], runs_left: int, path: list[Action]) -> list[Action] | None:
-        """The actions that lead from `path` to a healthy cluster."""
-        verified = apply(world, VERIFY)
-        problems = [verified.message] if verified.status != PASSED else list(remaining_work(world))
-        if not problems:
-            return path
-        if self._is_new(world, "", runs_left):
-            self._note(path, f"verify: {'; '.join(problems)}")
-        elif not printed:
-            return None
-        for way in self._options(world, printed, verified):
-            if (found := self._follow(world, way, runs_left, path)) is not None:
-                return found
-        return None
+    def _follow(self, way: Way) -> None:
+        for entry in way:
+            for action in carried_out(self.world, entry):
+                if not self._do(action).has_finished:
+                    return
+                for edit in after_passing(action) if isinstance(action, Play) else ():
+                    self._do(edit)
 
-    def _follow(self, world: World, way: Way, runs_left: int, path: list[Action]) -> list[Action] | None:
-        if not way:
-            return self.search(world, (), runs_left, path)
-        action, rest = way[0], way[1:]
-        if isinstance(action, next_steps.Manual):
-            return self._follow(world, (*carried_out(world, action), *rest), runs_left, path)
-        if self.tries >= MAX_TRIES or not self._is_new(world, repr(action), runs_left):
-            return None
-        self.tries += isinstance(action, Play)
-        outcome, path = apply(world, action), [*path, action]
-        runs_left -= bool(outcome.steps)
-        self._note(path, f"{action!r}: {outcome.status} {outcome.message}")
-        return self._continue(outcome, action, rest, runs_left, path) if runs_left >= 0 else None
-
-    def _continue(
-        self, outcome: Outcome, last: Action, rest: Way, runs_left: int, path: list[Action]
-    ) -> list[Action] | None:
-        if isinstance(last, Play) and outcome.status == PASSED:
-            rest = (*after_passing(last), *rest)
-        if not isinstance(last, Play) or (outcome.status == PASSED and rest):
-            return self._follow(outcome.world, rest, runs_left, path)
-        return self.search(outcome.world, ways_of(outcome.world, outcome.next_steps, last), runs_left, path)
+    def _do(self, action: Action) -> Outcome:
+        before, self.log = self.world, [*self.log, repr(action)]
+        outcome = apply(before, action)
+        self.log[-1] += f": {outcome.status} {outcome.message[:400]}"
+        self.world = outcome.world
+        if self.world.fingerprint() != before.fingerprint():
+            self.path.append(action)
+            self.printed = []
+        if isinstance(action, Play):
+            self.runs_left -= bool(outcome.steps)
+            if outcome.status == FAILED and outcome.steps and not outcome.has_finished:
+                self.failed.add((action.playbook, apply(self.world, VERIFY).message))
+            if action.playbook not in self.chosen:
+                _check_effects(before, action, outcome)
+            self.printed[:0] = self.read(outcome, action)
+        return outcome
 
 
 def remaining_work(world: World) -> Iterator[str]:
@@ -176,14 +226,16 @@ def allowed_runs(world: World) -> int:
     return MAX_RUNS + sum(machine.is_lost or not machine.files for machine in machines)
 
 
-def recover(world: World, printed: Sequence[Way], unfinished: Sequence[Play]) -> list[Action]:
-    """The actions that make the cluster healthy. Raises ViolationError if there are none."""
-    operator = Operator(unfinished)
+def recover(outcome: Outcome, last: Action, unfinished: Sequence[Play]) -> list[Action]:
+    """The actions that make the cluster healthy after the last one. Raises ViolationError if there are none."""
+    chosen = [play.playbook for play in (*unfinished, last) if isinstance(play, Play)]
+    operator = Operator(outcome.world, unfinished, chosen, allowed_runs(outcome.world))
     try:
-        path = operator.search(world, printed, allowed_runs(world), [])
+        operator.printed = operator.read(outcome, last) if isinstance(last, Play) else []
+        is_healthy = operator.recover()
     except invariants.ViolationError as error:
         error.add_note("\n".join(["While the operator followed the next steps:", *operator.log]))
         raise
-    if path is None:
+    if not is_healthy:
         raise invariants.ViolationError("no dead end", "\n".join(["", *operator.log]))
-    return path
+    return operator.path

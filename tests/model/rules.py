@@ -22,6 +22,7 @@ BASIC_OPERATIONS: dict[str, tuple[Action, ...]] = {
     "reconcile": (Play("reconcile"),),
     "rotate-etcd-ca": (Play("rotate_ca", rotate="etcd"),),
     "reboot": (Play("reboot"),),
+    "maintain": (Play("maintain", roll_drained_tasks="quorum.kubeadm.debian_13"),),
     "renew": (Play("renew_certificates", renew_all=True),),
     "change-endpoint": (Set(VIP_VARIABLE, OTHER_VIP), Play("change_endpoint")),
     "enable-encryption": (Set(ENCRYPTION, True), Play("enable_encryption")),
@@ -41,6 +42,8 @@ VARIANTS: dict[str, tuple[Action, ...]] = {
     "break-flags": (Set(API_FLAGS, {UNKNOWN_FLAG: True}), Play("rolling_restart")),
     "canary": (Play("upgrade", kube_version=NEW_VERSION, roll_until="cp1"),),
     "recover-snapshot": (Wipe("cp2"), Wipe("cp3"), Play("recover_quorum", snapshot=MANUAL, confirm=PREVIEWED)),
+    "patch": (Play("reboot", reboot_upgrade_packages=True),),
+    "remove-balancer": (Play("remove_node", nodes="lb1"),),
     "rotate-ca": (Play("rotate_ca"),),
     "drop-ca": (Play("rotate_ca", rotate_drop=True),),
     "roll-back-ca": (Play("rotate_ca", rotate_rollback=True),),
@@ -50,7 +53,8 @@ VARIANTS: dict[str, tuple[Action, ...]] = {
     "retire-endpoint": (Play("change_endpoint", endpoint_retire=True),),
 }
 OPERATIONS = BASIC_OPERATIONS | VARIANTS
-# lb2 and w2 would behave like lb1 and w1.
+# Between runs, lb2 and w2 would behave like lb1 and w1. During a run, one load balancer has its turn before the other.
 VICTIMS = (*CONTROL_PLANES, "w1", "lb1")
+VICTIMS_DURING_RUNS = (*VICTIMS, "lb2")
 # After these many days, the certificates have expired, or also the CAs.
 DURATIONS = (400, 3700)

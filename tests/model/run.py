@@ -5,8 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import cache
+from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+
+import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import ROTATION_CONFIG_MAP
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
@@ -32,6 +35,7 @@ _step_class = cache(step_class)
 _DISPLAY = SimpleNamespace(
     columns=120, display=lambda *_, **__: None, warning=lambda _text: None, error=lambda _text: None
 )
+_LOADER = SimpleNamespace(load_from_file=cache(lambda path: yaml.load(Path(path).read_text(), yaml.CSafeLoader)))
 _CONNECTION = SimpleNamespace(_shell=SimpleNamespace(tmpdir="unused"))
 
 
@@ -70,6 +74,9 @@ class Run:
         # The next steps that the run prints without failing.
         self.printed: list[NextStep] = []
         self.is_before_the_plan = False
+        # The machine that has lost power during this run, and whether the run has yet to get a chance to notice.
+        self.failed_machine = ""
+        self.is_surprised = False
         self.variables.setdefault(VERSION, self._running_version())
         for variables in self.hostvars.values():
             variables.update(self.variables)
@@ -81,7 +88,7 @@ class Run:
             "leaving": ",".join(leaving),
         }
         self.layout = make_layout(self.groups, self.hostvars.__getitem__, given)
-        self.registered[registers.LAYOUT] = self.layout.as_dict()
+        self.registered[registers.LAYOUT] = {**self.layout.as_dict(), "layout": self.layout.as_dict()}
         return self.layout
 
     def control_plane_facts(self) -> dict[str, Result]:
@@ -126,8 +133,10 @@ class Run:
         step: Any = object.__new__(_step_class(name))
         step._task = SimpleNamespace(action=name, args=arguments, check_mode=False, async_val=0)
         step._connection, step._display, step._supports_check_mode = _CONNECTION, _DISPLAY, True
+        step._loader = _LOADER
         step.option = lambda option, _task_vars: self.options.get(option)
         task_vars = {
+            **self.hostvars.get(host, {}),
             **self.variables,
             **self.registered,
             "hostvars": self.hostvars,
@@ -151,10 +160,19 @@ class Run:
     def hosts(self, group: str) -> list[str]:
         """The hosts of the next play. test_drivers.py compares the order of these calls with the playbook."""
         self.plays.append(group)
+        self.wait()
         return self.scheduled.get(group, [])
 
     def play(self, group: str) -> list[Machine]:
         return [self.machine(name) for name in self.hosts(group)]
+
+    def wait(self) -> None:
+        """Marks a point that real runs reach after minutes, such as the end of a drain or the next machine's turn.
+
+        No check can rule out that a machine fails a moment after it. But if one has failed before this point, the run
+        is to blame for going on to take the API down.
+        """
+        self.is_surprised = False
 
     @contextmanager
     def before_the_plan(self) -> Iterator[None]:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 
 from tests.model import recovery
 from tests.model.actions import Action, Create, Play, Set
@@ -25,10 +26,22 @@ class Scenario:
     def world(self) -> World:
         return self.outcome.world
 
+    def __repr__(self) -> str:
+        return f"Scenario({', '.join(map(repr, self.actions))})"
+
+    @contextmanager
+    def _named_in_failure(self) -> Iterator[None]:
+        try:
+            yield
+        except ViolationError as error:
+            error.add_note(repr(self))
+            raise
+
     def do(self, *actions: Action) -> Outcome:
         for action in actions:
             self.actions.append(action)
-            self.outcome = apply(self.world, action)
+            with self._named_in_failure():
+                self.outcome = apply(self.world, action)
             if isinstance(action, Play):
                 self._remember(action)
         return self.outcome
@@ -36,10 +49,11 @@ class Scenario:
     def _remember(self, play: Play) -> None:
         status = self.outcome.status
         assert status == KILLED or not play.stop_at, f"{play} has no such step: {self.outcome.steps}"
+        assert {*play.outage[1:]} <= {*self.outcome.steps}, f"{play} has no such step: {self.outcome.steps}"
         if status != REFUSED:
             self.unfinished = [other for other in self.unfinished if other.playbook != play.playbook]
-        if status in (FAILED, KILLED):
-            self.unfinished.insert(0, play.stopped_at(""))
+        if status in (FAILED, KILLED) and not self.outcome.has_finished:
+            self.unfinished.insert(0, play.undisturbed())
 
     def attempt(self, operation: Sequence[Action]) -> None:
         """Do these actions. If the last one stops before any change, take back the variables that were set for it."""
@@ -48,19 +62,21 @@ class Scenario:
         if outcome.status in (REFUSED, FAILED) and not outcome.steps:
             self.do(*(Set(edit.variable, before.get(edit.variable)) for edit in operation if isinstance(edit, Set)))
 
-    def interrupt(self, operation: Sequence[Action], choose: Callable[[Sequence[str]], str]) -> None:
-        """Do these actions, and stop the last one at the chosen step, if it changes anything."""
+    def steps_of(self, operation: Sequence[Action]) -> tuple[str, ...]:
+        """The steps that these actions would take. Empty if they break an invariant, which doing them then reports."""
+        try:
+            return Scenario(*self.actions, *operation).outcome.steps
+        except ViolationError:
+            return ()
+
+    def disturb(self, operation: Sequence[Action], fault: Callable[[Play, Sequence[str]], Play]) -> None:
+        """Do these actions. `fault` gets the last one and its steps, if it has any, and adds a fault to it."""
         *edits, play = operation
         assert isinstance(play, Play)
-        trial = Scenario(*self.actions)
-        try:
-            steps = trial.do(*operation).steps
-        except ViolationError:
-            steps = ()
-        self.attempt((*edits, play.stopped_at(choose(steps)) if steps else play))
+        steps = self.steps_of(operation)
+        self.attempt((*edits, fault(play, steps) if steps else play))
 
     def recovery(self) -> list[Action]:
         """The printed next steps that make the cluster healthy. They are not applied."""
-        last = self.actions[-1]
-        printed = recovery.ways_of(self.world, self.outcome.next_steps, last) if isinstance(last, Play) else []
-        return recovery.recover(self.world, printed, self.unfinished)
+        with self._named_in_failure():
+            return recovery.recover(self.outcome, self.actions[-1], self.unfinished)

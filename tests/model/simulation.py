@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
@@ -15,9 +16,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from tests.model import actions, invariants
 from tests.model.actions import PREVIEWED, Action, Play
 from tests.model.drivers.playbooks import DRIVERS
+from tests.model.drivers.verify import CLOSING
 from tests.model.inventory import ADDRESSES, ENCRYPTION, OLD_VERSION, PROXIES, VIP_VARIABLE, Inventory
 from tests.model.machine import Machine
-from tests.model.run import Run, TaskFailedError, task_failure
+from tests.model.run import Run, TaskFailedError, fail, task_failure
 from tests.model.world import World
 from tests.unit.doubles.killed import Killed
 
@@ -45,6 +47,13 @@ class Outcome:
     # The changes that it has made, and the groups of its plays. Both are in order.
     steps: tuple[str, ...] = ()
     plays: tuple[str, ...] = ()
+    calls: tuple[tuple[str, str], ...] = ()
+    has_caused_outage: bool = False
+
+    @property
+    def has_finished(self) -> bool:
+        """A run that fails only in its closing verify has done its work."""
+        return self.status == PASSED or self.message.startswith(CLOSING)
 
 
 @contextmanager
@@ -76,25 +85,61 @@ def _drive(run: Run) -> tuple[str, str]:
     return REFUSED if failure.is_refusal else FAILED, str(failure)
 
 
+class _Steps:
+    """Names the steps of a run, checks each, and injects the faults that the Play asks for."""
+
+    def __init__(self, play: Play, run: Run, watch: invariants.RunWatch) -> None:
+        self.play, self.run, self.watch = play, run, watch
+        self.names: list[str] = []
+        self.counts: Counter[str] = Counter()
+        # The machine that has failed, as it was at that moment.
+        self.failed: Machine | None = None
+
+    def on_change(self, name: str) -> None:
+        self._reject_change_of_failed_machine()
+        self.counts[name] += 1
+        step = name if self.counts[name] == 1 else f"{name} ({self.counts[name]})"
+        self.names.append(step)
+        self.watch.after_step(step)
+        if step == self.play.stop_at:
+            raise Killed
+        if step in self.play.outage[1:]:
+            self._cut_power(self.play.outage[0])
+
+    def _cut_power(self, host: str) -> None:
+        world = self.run.world
+        world.machines[host].power_off()
+        world.settle()
+        self.failed = world.machines[host].copy(world)
+        self.run.failed_machine, self.run.is_surprised = host, True
+        self.watch.accept(world)
+
+    def _reject_change_of_failed_machine(self) -> None:
+        """Host code learns here that its machine is off, so neither it nor a driver has to ask before each change."""
+        if self.failed is None:
+            return
+        world, name = self.run.world, self.failed.name
+        if world.machines[name].fingerprint() != self.failed.fingerprint():
+            vars(world.machines[name]).update(vars(self.failed.copy(world)))
+            world.settle()
+            raise fail(f"{name} is unreachable", name)
+
+
 def _play(before: World, play: Play) -> Outcome:
     world = before.copy()
     run = Run(world, play.playbook, play.options)
     watch = invariants.RunWatch(before, run)
-    steps: list[str] = []
-    names: list[str] = []
-
-    def on_change(name: str) -> None:
-        names.append(name)
-        steps.append(name if names.count(name) == 1 else f"{name} ({names.count(name)})")
-        watch.after_step(steps[-1])
-        if steps[-1] == play.stop_at:
-            raise Killed
-
-    world.on_change = on_change
+    steps = _Steps(play, run, watch)
+    world.on_change = steps.on_change
     with _clock_of(world):
         status, message = _drive(run)
+    if status in (REFUSED, FAILED):
+        watch.after_failure()
     watch.after_run(is_refused=status == REFUSED, has_passed=status == PASSED, message=message)
-    return Outcome(world.copy(), status, message, tuple(run.printed), tuple(steps), tuple(run.plays))
+    # A check that stops a run halfway leaves it to be resumed, like any other failure.
+    status = FAILED if status == REFUSED and run.failed_machine else status
+    printed, names, plays = tuple(run.printed), tuple(steps.names), tuple(run.plays)
+    return Outcome(world.copy(), status, message, printed, names, plays, tuple(world.calls), watch.has_caused_outage)
 
 
 def _confirmed(world: World, play: Play) -> Outcome:
@@ -145,6 +190,7 @@ def _happen(before: World, action: Action) -> Outcome:
             machine.power_on()
             world.settle()
             machine.recover_pods()
+            invariants.check_fences(invariants.stopped_fenced_members(before), world, "the boot service")
     elif isinstance(action, actions.Wipe):
         world.machines[action.host] = Machine(world, action.host)
     elif isinstance(action, actions.ReloadHaproxy):

@@ -2,24 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 from unittest.mock import patch
 
-from hypothesis import HealthCheck, Phase, note, seed, settings
+from hypothesis import HealthCheck, Phase, seed, settings
 from hypothesis import strategies as st
 from hypothesis.internal.conjecture.providers import HypothesisProvider
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule, run_state_machine_as_test
 
-from tests.model.actions import Action, Age, Create, Destroy, PowerOff, PowerOn, Wipe
+from tests.model.actions import Action, Age, Create, Destroy, Play, PowerOff, PowerOn, Wipe
 from tests.model.invariants import ViolationError
 from tests.model.observation import Observation, observe
-from tests.model.rules import CONTROL_PLANES, DURATIONS, OPERATIONS, VICTIMS
+from tests.model.rules import CONTROL_PLANES, DURATIONS, OPERATIONS, VICTIMS, VICTIMS_DURING_RUNS
 from tests.model.scenario import Scenario
 
 STEPS_PER_SEQUENCE = 8
 VIP_ONLY = Create()
+NAMES, POSITIONS = st.sampled_from(list(OPERATIONS)), st.integers(0, 999)
 
 
 @dataclass
@@ -43,21 +44,30 @@ class ClusterMachine(RuleBasedStateMachine):
             self.coverage.states.add(observe(self.scenario.world))
             self.scenario.recovery()
         except ViolationError:
-            self.coverage.last_failure = f"Scenario({', '.join(map(repr, self.scenario.actions))})"
-            note(self.coverage.last_failure)
+            self.coverage.last_failure = repr(self.scenario)
             raise
+
+    def _disturb(self, name: str, position: int, fault: Callable[[Play, str], Play]) -> None:
+        def at_position(play: Play, steps: Sequence[str]) -> Play:
+            return fault(play, steps[position % len(steps)])
+
+        self._checked(lambda: self.scenario.disturb(OPERATIONS[name], at_position))
 
     @initialize(encrypted=st.sampled_from((True, False)), leader=st.sampled_from(CONTROL_PLANES[::-1]))
     def create(self, encrypted: bool, leader: str) -> None:
         self.scenario = Scenario(replace(self.layout, encrypted=encrypted, leader=leader))
 
-    @rule(name=st.sampled_from(list(OPERATIONS)))
+    @rule(name=NAMES)
     def operate(self, name: str) -> None:
         self._checked(lambda: self.scenario.attempt(OPERATIONS[name]))
 
-    @rule(name=st.sampled_from(list(OPERATIONS)), position=st.integers(0, 999))
+    @rule(name=NAMES, position=POSITIONS)
     def interrupt(self, name: str, position: int) -> None:
-        self._checked(lambda: self.scenario.interrupt(OPERATIONS[name], lambda steps: steps[position % len(steps)]))
+        self._disturb(name, position, Play.stopped_at)
+
+    @rule(name=NAMES, position=POSITIONS, host=st.sampled_from(VICTIMS_DURING_RUNS))
+    def lose_machine_during_run(self, name: str, position: int, host: str) -> None:
+        self._disturb(name, position, lambda play, step: play.losing(host, step))
 
     @rule(fault=st.sampled_from((PowerOff, Destroy, Wipe)), host=st.sampled_from(VICTIMS))
     def lose_machine(self, fault: Callable[[str], Action], host: str) -> None:

@@ -32,7 +32,7 @@ UNFINISHED: dict[str, tuple[Action, ...]] = {
     "leak": stopped("leak", "cp2: replace the certificates"),
     "encryption": (Create(encrypted=False), *stopped("enable-encryption", "lb2: enable cp1")),
     "reboot": stopped("reboot", "lb2: drain cp1"),
-    "maintain": (Play("maintain", roll_drained_tasks="tasks.yml", stop_at="w1: write the record"),),
+    "maintain": stopped("maintain", "lb2: drain cp1"),
     "shutdown": OPERATIONS["shutdown"],
     "after-tasks": (Play("rolling_restart", roll_after_tasks="tasks.yml", stop_at="cp1: uncordon"),),
     "drill": stopped("drill", "w1: write the record"),

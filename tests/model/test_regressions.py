@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.model.actions import PREVIEWED, Action, Age, Create, Destroy, Play, Unlist, Wipe
+from tests.model.actions import PREVIEWED, Action, Age, Create, Destroy, Play, PowerOn, Unlist, Wipe
+from tests.model.drivers.backup import MANUAL
 from tests.model.inventory import NEW_VERSION
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
@@ -106,6 +107,18 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
         *stopped("leak", "cp3: replace the certificates"),
         *_in_turn("roll-back-ca", "recover-snapshot"),
     ),
+    "removal-is-mistaken-for-a-key-rotation": (
+        Create(local_proxies=True, vip=False),
+        *stopped("remove-control-plane", "remove the etcd member cp3"),
+    ),
+    "ca-expires-after-the-proxies-are-set-up": (
+        Create(local_proxies=True),
+        *stopped("restore-cluster", "cp1: restore the PKI"),
+        Age(3700),
+    ),
+    "running-hosts-are-listed-as-lost": (
+        Play("restore_etcd", snapshot=MANUAL, lost_nodes="cp1,cp2,cp3", confirm=PREVIEWED),
+    ),
 }
 
 
@@ -144,3 +157,9 @@ def test_a_snapshot_that_shuts_out_admin_conf_is_restored_only_during_that_leak(
 def test_new_certificates_do_not_start_a_fenced_member(days: int, operation: str) -> None:
     machines = Scenario(*UNFINISHED["renewal"], *UNFINISHED["restore"], Age(days), *_in_turn(operation)).world.machines
     assert not any(machine.manifests() for machine in machines.values())
+
+
+def test_startup_returns_the_other_nodes_to_service_if_one_was_reinstalled() -> None:
+    scenario = Scenario(*UNFINISHED["shutdown"], Wipe("w1"))
+    world = scenario.do(*map(PowerOn, scenario.world.inventory.hosts), Play("startup")).world
+    assert [name for name, node in world.store.nodes.items() if node.is_cordoned] == ["w1"]

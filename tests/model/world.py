@@ -70,6 +70,8 @@ class World:
         # Set while a play restarts all control planes at once, so that each can count on the others.
         self.starts_in_parallel = False
         self.on_change: Callable[[str], None] = lambda step: None
+        # The module calls of the current run that check safety or change something, and their hosts.
+        self.calls: list[tuple[str, str]] = []
         # These follow from the machines. `settle` updates them.
         self.log: Log | None = None
         self.serving_members: list[str] = []
@@ -79,13 +81,17 @@ class World:
 
     def copy(self) -> World:
         other = object.__new__(World)
-        vars(other).update(vars(self), on_change=lambda step: None, starts_in_parallel=False)
+        vars(other).update(vars(self), on_change=lambda step: None, starts_in_parallel=False, calls=[])
         other.machines = {name: machine.copy(other) for name, machine in self.machines.items()}
         return other
 
     def fingerprint(self) -> int:
         machines = (machine.fingerprint() for machine in self.machines.values())
         return hash((*machines, self.inventory, self.now, self.leader, frozenset(self.backups.items())))
+
+    def call(self, module: str, host: str = "") -> None:
+        """module: its name and main argument. tests/unit/plays/test_model_plays.py compares these with the playbook."""
+        self.calls.append((module, host))
 
     def changed(self, step: str) -> None:
         self.settle()
@@ -184,6 +190,7 @@ class World:
             self.update(f"{name}: {step}", nodes={**self.store.nodes, name: replace(self.store.nodes[name], **changes)})
 
     def delete_node(self, name: str) -> None:
+        self.call("kube_node_absent", name)
         nodes = {other: node for other, node in self.store.nodes.items() if other != name}
         self.update(f"{name}: delete the Node", nodes=nodes)
 
@@ -216,7 +223,8 @@ class World:
         return name in self.ready_apis and pki.is_trusted(self.machines[name].files[API_CERTIFICATE], ca, self.now)
 
     def vip_holder(self, vip: str) -> Machine | None:
-        return next((m for m in self.machines.values() if m.is_on and m.balancer and vip in m.balancer.vips), None)
+        running = (m for m in self.machines.values() if m.is_on and m.balancer and not m.balancer.has_released_vip)
+        return next((m for m in running if m.balancer and vip in m.balancer.vips), None)
 
     def live_backends(self, node: Machine) -> list[str]:
         """The API servers that a node's own proxy has in service."""

@@ -40,6 +40,7 @@ class Job:
 # The campaigns that most changes affect come first, so that their failures show early.
 JOBS = (
     Job("model", 3),
+    Job("planted-bugs", 8),
     Job("released", 30),
     Job("upgrade", 14),
     Job("upgrades-killed", 30, after="upgrade"),

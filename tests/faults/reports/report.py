@@ -35,7 +35,7 @@ from tests.faults.reports.report_rows import Run, numbered, steps, verdict
 from tests.faults.runs.anywhere import PLANS
 from tests.faults.runs.final_state import unsettled
 from tests.faults.security import own_ca, rotate_ca
-from tests.faults.simulation import model, soak
+from tests.faults.simulation import model, planted, soak
 from tests.faults.supplied import supplied
 from tests.faults.upgrade import debian_13
 from tests.faults.vms import own_kernel, power_cuts, vm
@@ -430,6 +430,7 @@ SECTIONS: dict[str, Section] = {
     "etcd-truth": truth,
     "snapshot-flips": flips,
     "model": model.section,
+    "planted-bugs": planted.section,
     "soak": soak.section,
     "restore": restore,
     "retired-key": report_runs.retired_key,

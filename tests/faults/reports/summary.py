@@ -40,6 +40,7 @@ SUBJECTS = {
     "etcd-truth": "Quorum checks against real etcd clusters with failed members",
     "snapshot-flips": "Detection of corrupt snapshots",
     "model": "Random sequences of operations and faults, on a simulated cluster",
+    "planted-bugs": "The model finds the bugs that are planted in the collection",
     "soak": "Random sequences on one real cluster, compared with the simulated one",
     "restore": "`restore_etcd` and `restore_cluster` under write load",
     "retired-key": "Restore of a snapshot from before a key rotation",
@@ -98,7 +99,7 @@ SUBJECTS = {
     "ordinary": "Common host and inventory setups",
     "secrets": "Search for leaked keys and tokens after each playbook",
 }
-WITHOUT_KUBERNETES = ("etcd-truth", "snapshot-flips", "model")
+WITHOUT_KUBERNETES = ("etcd-truth", "snapshot-flips", "model", "planted-bugs")
 # Each row of these campaigns has its own Kubernetes version.
 MIXED_VERSIONS = ("addons", "operations", "supplied", "untested-addons")
 PLANNED = re.compile(r"(\d+) of (\d+) planned points")

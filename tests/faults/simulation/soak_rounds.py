@@ -22,8 +22,10 @@ from tests.model.world import World
 
 # The model has only the records of move, adopt and drill. The others replace the prober's endpoint or credentials, or
 # the pod network, and have their own campaigns. Time cannot pass either, because containers share their host's clock.
+# The lab has no OS updates to install, and no operation brings a removed load balancer back.
 NOT_REPLAYED = (
     "move", "adopt", "adopt-vip", "drill", "change-endpoint", "retire-endpoint", "rotate-ca", "leak", "migrate-cni",
+    "patch", "maintain", "remove-balancer",
 )  # fmt: skip
 REPLAYED = [name for name in OPERATIONS if name not in NOT_REPLAYED]
 FAULTS = (PowerOff, Destroy, Wipe)

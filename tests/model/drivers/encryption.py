@@ -27,6 +27,7 @@ from ansible_collections.quorum.kubeadm.plugins.modules import encryption_enable
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from tests.model import modules
 from tests.model.drivers import service, site
+from tests.model.drivers.maintenance import Maintenance, check
 from tests.model.drivers.verify import verify
 from tests.model.machine import Machine, parse_keys
 from tests.model.run import Run
@@ -48,6 +49,7 @@ def _loaded(machine: Machine) -> EncryptionConfig | None:
 
 def write_keys(machine: Machine, order: Sequence[str], source: str) -> None:
     """encryption_key with `state: present`. A key that the source lacks too is created."""
+    machine.call("encryption_key present")
     current = _read_config(machine)
     secrets = {name: new_secret(os.urandom) for name in order} | dict(parse_keys(source).secrets)
     dropped = [name for name in current.secrets if name not in order]
@@ -118,13 +120,15 @@ def _begin(run: Run, query: Callable[[Machine], Result]) -> Result:
 
 def _out_of_service(run: Run, group: str) -> Iterator[Machine]:
     for machine in run.play(group):
-        service.leave(run, machine.name, ["api_server"])
+        turn = Maintenance(run, machine.name, ["api_server"])
+        turn.leave()
         yield machine
-        service.give_back(run, machine.name, ["api_server"])
+        turn.give_back()
 
 
 def _rewrite(run: Run) -> dict[str, int]:
     """Write every Secret again. Returns the number of values in etcd by key."""
+    run.world.call("encryption_rewrite")
     keys = run.world.machines[run.world.ready_apis[0]].encryption_keys() if run.world.ready_apis else None
     key = keys.keys[0].name if keys and keys.encrypts else ""
     run.world.update("rewrite the Secrets", secrets_key=key)
@@ -134,15 +138,17 @@ def _rewrite(run: Run) -> dict[str, int]:
 def enable_encryption(run: Run) -> None:
     plan = _begin(run, _query_mode)["plan"]
     for name in plan["checked"]:
-        service.check(run, name, ["api_server"])
+        check(run, name, ["api_server"])
     for machine in _out_of_service(run, "kube_encryption_decrypt"):
         source = None if machine.name == plan["donor"] else _read_config(run.machine(plan["donor"]))
         with _enabling_host(machine) as host:
+            machine.call("encryption_enable decrypting")
             host.decrypt(source)
     _stage(run, _query_mode, "promote")
     site.store_encryption_settings(run)
     for machine in _out_of_service(run, "kube_encryption_encrypt"):
         with _enabling_host(machine) as host:
+            machine.call("encryption_enable encrypting")
             host.encrypt()
     _stage(run, _query_mode, "rewrite")
     _stage(run, _query_mode, "finish", stored=_rewrite(run))
@@ -163,7 +169,7 @@ def rotate_encryption_key(run: Run) -> None:
     result = _begin(run, _query_keys)
     plan = result["plan"]
     for name in () if result["interrupted"] else run.layout.control_planes:
-        service.check(run, name, ["api_server"])
+        check(run, name, ["api_server"])
     _restart_with_keys(run, "kube_rotate_add", plan["keys"], plan["donor"])
     if run.hosts("kube_rotate_promote_check"):
         _stage(run, _query_keys, "promote", new=plan["new"])

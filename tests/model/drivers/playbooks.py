@@ -1,4 +1,4 @@
-"""The driver of each playbook. A driver mirrors the order of the plays, and leaves every decision to the collection."""
+"""The driver of each playbook. A driver mirrors its plays, and leaves every decision to the collection."""
 
 from __future__ import annotations
 
@@ -37,6 +37,7 @@ DRIVERS: dict[str, Callable[[Run], None]] = {
     "reconcile": reconcile.reconcile,
     "rotate_ca": rotate_ca.rotate_ca,
     "reboot": power.reboot,
+    "maintain": power.maintain,
     "shutdown": power.shutdown,
     "startup": power.startup,
     "renew_certificates": renewal.renew_certificates,
@@ -45,5 +46,5 @@ DRIVERS: dict[str, Callable[[Run], None]] = {
     "rotate_encryption_key": encryption.rotate_encryption_key,
     "migrate_cni": pod_network.migrate_cni,
     "verify": verify.verify_playbook,
-    **dict.fromkeys(("move_node", "adopt", "drill", "maintain"), records_only.leave_record),
+    **dict.fromkeys(("move_node", "adopt", "drill"), records_only.leave_record),
 }

@@ -9,7 +9,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import live_inputs
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import parse_settings
 from tests.model import objects
-from tests.model.drivers import service, site
+from tests.model.drivers import site
+from tests.model.drivers.maintenance import Maintenance
 from tests.model.drivers.verify import verify
 from tests.model.inventory import CILIUM_POOL
 from tests.model.machine import Machine
@@ -56,13 +57,16 @@ def _roll_out_cilium(run: Run, *, is_second: bool) -> None:
 
 def _migrate_node(run: Run, machine: Machine, plan: Plan) -> None:
     name = machine.name
-    service.leave(run, name, ["pods"])
+    turn = Maintenance(run, name, ["pods"])
+    turn.leave()
+    machine.call("pod_network_node switched")
     run.world.update_node(name, "switch the agents", is_switched=plan["target"] == "cilium")
     if plan["target"] == "flannel":
         machine.put(dict.fromkeys(plan["leftovers"]), "remove Cilium's configuration")
+    machine.call("pod_network_node moved")
     run.world.update_node(name, "recreate the pods", pod_network=run.world.network_of_new_pods(machine))
     _require_new_pods(run, [name])
-    service.give_back(run, name, ["pods"])
+    turn.give_back()
 
 
 def _finish(run: Run, plan: Plan, machines: list[Machine]) -> None:

@@ -1,8 +1,6 @@
-"""move_node, adopt, drill and maintain. The model has only their records, and tests those against the table."""
+"""move_node, adopt and drill. The model has only their records, so it tests them against the table and no further."""
 
 from __future__ import annotations
-
-import json
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS
 from tests.model.run import Run
@@ -16,7 +14,6 @@ def leave_record(run: Run) -> None:
     run.take_lock()
     run.read_hosts(run.world.inventory.hosts)
     run.check_unfinished(targets=[name])
-    content = json.dumps({"stage": operation.stages[0], "kind": operation.kind}) if operation.kind else ""
-    run.machine(name).put({operation.path: content}, "write the record")
+    run.machine(name).put({operation.path: ""}, "write the record")
     for machine in run.reachable(run.world.inventory.hosts):
         machine.put({operation.path: None}, "delete the record")

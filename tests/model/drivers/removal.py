@@ -12,6 +12,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import r
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from tests.model import modules
 from tests.model.drivers import service, site
+from tests.model.drivers.maintenance import Maintenance
 from tests.model.drivers.verify import verify
 from tests.model.inventory import VIP_VARIABLE
 from tests.model.run import Run
@@ -45,6 +46,7 @@ def _plan(run: Run, names: list[str], replacement: str) -> dict[str, Any]:
 
 def _remove_members(run: Run, plan: dict[str, Any]) -> None:
     for member in plan["members"]:
+        run.world.call("etcd_member absent", member["name"])
         sample = modules.etcd_sample(run.world, run.layout.etcd_hosts)
         change = plan_from_sample(sample, LeaveRequest(member["member_id"], plan["confirmed"]))
         if not change.allowed:
@@ -58,7 +60,7 @@ def _take_out_of_service(run: Run, schedule: dict[str, Any], prefix: str) -> Non
     for machine in run.reachable(run.hosts(f"{prefix}_proxies")):
         site.update_proxy(run, machine)
     for name in run.hosts(f"{prefix}_drain"):
-        service.leave(run, name, ["pods", "api_server"], balancers=schedule["balancers_to_drain"][name])
+        Maintenance(run, name, ["pods", "api_server"], balancers=schedule["balancers_to_drain"][name]).leave()
     for machine in run.play(f"{prefix}_api_server"):
         service.stop_pods(machine, [API], temporary=True)
 
@@ -71,7 +73,7 @@ def _remove(run: Run, removal: dict[str, Any], turn: str) -> None:
     if run.play(f"{prefix}_through"):
         _remove_members(run, plan)
     for machine in run.play(f"{prefix}_balancer"):
-        service.leave(run, machine.name, ["vip"])
+        Maintenance(run, machine.name, ["vip"]).leave()
         machine.balancer = None
         machine.changed("stop HAProxy")
     for machine in run.play(f"{prefix}_rewrite"):

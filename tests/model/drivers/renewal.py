@@ -35,6 +35,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from tests.model import kubeadm, modules
 from tests.model.drivers import service
+from tests.model.drivers.maintenance import Maintenance, check
 from tests.model.drivers.verify import verify
 from tests.model.machine import Machine
 from tests.model.run import Run, fail
@@ -122,9 +123,10 @@ def _restart(run: Run, machine: Machine, stages: list[str], *, api_down: bool) -
     name, plan = machine.name, _plan_host(run, machine)
     is_drained = bool(plan.restarts) and not api_down
     if is_drained:
-        service.leave(run, name, ["api_server"])
+        Maintenance(run, name, ["api_server"]).leave()
     if ETCD in plan.restarts and not api_down:
         service.prepare_etcd_restart(run, name)
+    machine.call("certificate_renewal")
     if renewal.FILES in stages:
         _renew_files(run, machine)
     if plan.restarts or plan.interrupted:
@@ -134,13 +136,13 @@ def _restart(run: Run, machine: Machine, stages: list[str], *, api_down: bool) -
             plan_static_pods(current, {**machine.saved_manifests(), **current}, plan.restarts_in(stages))
         )
         remove_marker(machine)
-    service.give_back(run, name, ["api_server", "kubelet"] if is_drained else ["api_server"])
+    Maintenance(run, name, ["api_server", "kubelet"] if is_drained else ["api_server"]).give_back()
 
 
 def renew_certificates(run: Run) -> None:
     plan, world = _plan(run), run.world
     for name in plan["checked_first"]:
-        service.check(run, name, ["api_server", "etcd"])
+        check(run, name, ["api_server", "etcd"])
     for machine in run.play("kube_renew_files"):
         _renew_files(run, machine)
     for machine in run.play("kube_renew_control_plane"):

@@ -145,6 +145,7 @@ def _plan(run: Run, step: str, **arguments: Any) -> dict[str, Any]:
 
 def _prepare_data(machine: Machine, members: Mapping[str, str], token: str, backup: Backup | None) -> None:
     """etcd_restore with `state: prepared`. Without a backup, the source is the member's own data."""
+    machine.call("etcd_restore prepared")
     status, member = _data_status(machine), data_dir_plan.RestoredMember(machine.name, members, token)
     own_log = data_dir_plan.log_identity(status.log) if status.log and status.phase != data_dir_plan.ACTIVATED else ""
     source = data_dir_plan.snapshot_identity(backup.sha256) if backup else own_log
@@ -161,6 +162,7 @@ def _prepare_data(machine: Machine, members: Mapping[str, str], token: str, back
 
 def _activate_data(machine: Machine, token: str) -> None:
     """etcd_restore with `state: activated`."""
+    machine.call("etcd_restore activated")
     status = _data_status(machine)
     if data_dir_plan.is_started(status, token):
         return

@@ -9,6 +9,7 @@ from unittest.mock import patch
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import AFTER_TASKS_DUE
 from ansible_collections.quorum.kubeadm.plugins.modules import static_pods as static_pods_module
 from tests.model.drivers import service
+from tests.model.drivers.maintenance import Maintenance
 from tests.model.drivers.verify import verify
 from tests.model.inventory import VERSION
 from tests.model.machine import Machine
@@ -32,17 +33,19 @@ def _update_node(run: Run, machine: Machine, first: str) -> None:
     name = machine.name
     if run.option("roll_after_tasks"):
         machine.put({AFTER_TASKS_DUE: ""}, "note that tasks are due")
-    service.leave(run, name, STOPS)
+    turn = Maintenance(run, name, STOPS)
+    turn.leave()
     if name in run.layout.control_planes:
         if _static_pods(run, machine, check_mode=True)["touches_etcd"]:
             service.prepare_etcd_restart(run, name)
+        machine.call("static_pods")
         _static_pods(run, machine, check_mode=False)
     if name == first:
         service.kubeadm(machine, "upload_all", run.documents(name))
     if machine.version != run.version:
         machine.version = run.version
         machine.changed("install the kubelet")
-    service.give_back(run, name, STOPS)
+    turn.give_back()
 
 
 def _roll(run: Run, operation: str) -> dict[str, Any]:
@@ -54,7 +57,7 @@ def _roll(run: Run, operation: str) -> dict[str, Any]:
         if run.inputs[machine.name]["changes"]:
             _update_node(run, machine, result["plan"]["first"])
         else:
-            service.give_back(run, machine.name, ["pods", "api_server"])
+            Maintenance(run, machine.name, ["pods", "api_server"]).give_back()
         machine.remove(AFTER_TASKS_DUE)
     return dict(result["plan"])
 

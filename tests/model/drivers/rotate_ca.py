@@ -15,6 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import regi
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation.changes import HostStage
 from tests.model.drivers import service
 from tests.model.drivers.backup import take_backup
+from tests.model.drivers.maintenance import Maintenance, check
 from tests.model.drivers.verify import verify
 from tests.model.inventory import VIP_VARIABLE
 from tests.model.machine import Machine, ModelCertificateFiles
@@ -97,7 +98,7 @@ def _plan(run: Run) -> tuple[Plan, Plan]:
         run.check_unfinished()
     service.undo_drain(run, plan["undrained"])
     for name in plan["checked_planes"]:
-        service.check(run, name, ["api_server", "etcd"])
+        check(run, name, ["api_server", "etcd"])
     for name in plan["holders"]:
         keys = {"current": hosts[name].files.current_keys(), "stored": hosts[name].files.stored_keys()}
         run.register(registers.CA_ROTATION_HOST_KEYS, {name: {"rotation": keys}})
@@ -114,10 +115,11 @@ def _restart_control_planes(run: Run, plan: Plan, keyring: Plan, name: str) -> N
     for host in hosts:
         is_serving = host.machine.name not in plan["down"][name]
         stops = ["api_server", "etcd"] if is_serving and plan["restarts_etcd"] else ["api_server"]
+        turn = Maintenance(run, host.machine.name, stops, balancers=plan["balancers"])
         if is_serving:
-            service.leave(run, host.machine.name, stops, balancers=plan["balancers"])
+            turn.leave()
         host.enter(keyring, plan["stages"][name], CONTROL_PLANE)
-        service.give_back(run, host.machine.name, stops, balancers=plan["balancers"])
+        turn.give_back()
     run.world.starts_in_parallel = False
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CA_CHAIN, FORMER_CAS
@@ -110,6 +111,9 @@ def configure_balancer(run: Run, machine: Machine, ca_pem: str, second_endpoint:
     if not (current and has_ca and Balancer(current.backends, current.vips) == desired):
         machine.balancer, machine.files[HAPROXY_CA] = desired, ca_pem
         machine.changed("configure HAProxy")
+    elif current.has_released_vip:
+        machine.balancer = replace(current, has_released_vip=False)
+        machine.changed("start keepalived")
 
 
 def update_proxy(run: Run, machine: Machine) -> None:

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -21,35 +22,35 @@ ACTIVE = {"active": "active"}
 JOIN = ["host_config cp1", "kubeadm cp1"]
 
 
+def cluster(folder: Path, lost: str = "", dead: str = "", new: tuple[tuple[str, str, str], ...] = ()) -> Rehearsal:
+    """A seven-machine cluster. `lost` has been wiped, `new` are extra machines and `dead` is unreachable."""
+    text = self_signed(folder / "ca.pem").read_text()
+    authority = text[text.index("-----BEGIN CERT") :]
+    world, sick = World(), lost or dead
+    nodes = [name for name in (*PLANES, *WORKERS) if name != lost]
+    for name in nodes:
+        world.node_of(name, ca_pem=authority)
+        world.nodes[name]["units"] = {"containerd": ACTIVE, "kubelet": ACTIVE}
+    for name in ("lb1", "lb2"):
+        world.nodes[name]["units"] = {"haproxy": ACTIVE, "keepalived": ACTIVE}
+        world.nodes[name]["listening"] = [{"port": 6443, "address": "0.0.0.0", "process": "haproxy"}]
+    world.nodes["lb1"]["addresses"].append({"interface": "eth0", "address": VIP, "prefix": 32, "family": 4})
+    for name, group, address in new:
+        world.add(name, group, address)
+    first = next(name for name in PLANES if name != sick)
+    members = [world.member(name, healthy=name != sick, leader=name == first) for name in PLANES]
+    world.etcd_runs(*(name for name in PLANES if name != sick), members=members)
+    world.answers(VIP, *(world.hosts[name]["ansible_host"] for name in PLANES if name != sick))
+    made = Rehearsal(folder / "rehearsal", world)
+    made.settle(*PLANES, sick=sick)
+    if dead:
+        made.answers["node_info"][dead] = {"failed": True, "unreachable": True, "msg": "no route to host"}
+    return made
+
+
 @pytest.fixture
 def make(tmp_path: Path) -> Make:
-    """A seven-machine cluster. `lost` has been wiped, `new` are extra machines and `dead` is unreachable."""
-    text = self_signed(tmp_path / "ca.pem").read_text()
-    authority = text[text.index("-----BEGIN CERT") :]
-
-    def create(lost: str = "", dead: str = "", new: tuple[tuple[str, str, str], ...] = ()) -> Rehearsal:
-        world, sick = World(), lost or dead
-        nodes = [name for name in (*PLANES, *WORKERS) if name != lost]
-        for name in nodes:
-            world.node_of(name, ca_pem=authority)
-            world.nodes[name]["units"] = {"containerd": ACTIVE, "kubelet": ACTIVE}
-        for name in ("lb1", "lb2"):
-            world.nodes[name]["units"] = {"haproxy": ACTIVE, "keepalived": ACTIVE}
-            world.nodes[name]["listening"] = [{"port": 6443, "address": "0.0.0.0", "process": "haproxy"}]
-        world.nodes["lb1"]["addresses"].append({"interface": "eth0", "address": VIP, "prefix": 32, "family": 4})
-        for name, group, address in new:
-            world.add(name, group, address)
-        first = next(name for name in PLANES if name != sick)
-        members = [world.member(name, healthy=name != sick, leader=name == first) for name in PLANES]
-        world.etcd_runs(*(name for name in PLANES if name != sick), members=members)
-        world.answers(VIP, *(world.hosts[name]["ansible_host"] for name in PLANES if name != sick))
-        made = Rehearsal(tmp_path / "rehearsal", world)
-        made.settle(*PLANES, sick=sick)
-        if dead:
-            made.answers["node_info"][dead] = {"failed": True, "unreachable": True, "msg": "no route to host"}
-        return made
-
-    return create
+    return partial(cluster, tmp_path)
 
 
 def left(plays: Rehearsal, *planes: str) -> None:

@@ -26,16 +26,20 @@ def look(days: float, roles: tuple[str, ...] = STACKED, kubelet: KubeletCredenti
     return {"plan": plan.as_dict(), "steps": plan.steps(), "changed": bool(plan.steps()), "ca_pem": "CA"}
 
 
-@pytest.fixture
-def plays(tmp_path: Path) -> Rehearsal:
+def expiring(folder: Path) -> Rehearsal:
     """Three control planes whose certificates expire in ten days. The first is the etcd leader."""
-    made = serving(tmp_path)
+    made = serving(folder)
     made.answers["control_plane_info"] = {name: {"control_plane": {"name": name, "api": True}} for name in PLANES}
     made.answers["certificate_renewal"] = {
         **{name: look(10) for name in PLANES},
         **{name: look(200, ("worker",)) for name in WORKERS},
     }
     return made
+
+
+@pytest.fixture
+def plays(tmp_path: Path) -> Rehearsal:
+    return expiring(tmp_path)
 
 
 def renewed(plays: Rehearsal) -> list[tuple[str, list[str]]]:

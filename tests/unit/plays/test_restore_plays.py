@@ -26,10 +26,9 @@ FILE = {"path": SNAPSHOT, "sha256": "5" * 64, "size": 1 << 20, "revision": 9, "t
 WORDS = "confirm=give-up-abcdef01-after-revision-9"
 
 
-@pytest.fixture
-def plays(tmp_path: Path) -> Rehearsal:
+def with_snapshot(folder: Path) -> Rehearsal:
     """Every member already has the file, so nothing is copied."""
-    made = Rehearsal(tmp_path / "rehearsal", World().running(*PLANES))
+    made = Rehearsal(folder / "rehearsal", World().running(*PLANES))
     made.settle(*PLANES)
     seen = {"etcd": DATA, "answering": [], "ca": "a", "etcdutl": "3.6.16", "free_bytes": 1 << 40, "service": False,
             "pods": {"held": [], "known": ALL, "runs": ALL}}  # fmt: skip
@@ -38,6 +37,11 @@ def plays(tmp_path: Path) -> Rehearsal:
     made.answers["etcd_info"] = {"*": {"etcd": {"linearizable": True, "members": members, "voters": 3,
                                                 "healthy_voters": 3, "cluster_id": "feedbeef"}}}  # fmt: skip
     return made
+
+
+@pytest.fixture
+def plays(tmp_path: Path) -> Rehearsal:
+    return with_snapshot(tmp_path)
 
 
 def done(plays: Rehearsal) -> list[tuple[str, str]]:

@@ -20,10 +20,9 @@ def seen(*names: str) -> dict[str, Any]:
     return {"keys": keys, "loaded": keys, "rest": "same", "resources": ["secrets"]}
 
 
-@pytest.fixture
-def plays(tmp_path: Path) -> Rehearsal:
+def with_new_key(folder: Path) -> Rehearsal:
     """An earlier run was killed after every API server got the new key, so the key would be read from a host's file."""
-    made = serving(tmp_path)
+    made = serving(folder)
     added, promoted = seen("key1", "key2"), seen("key2", "key1")
     made.answers["encryption_key"] = {"*": [added, added, promoted, promoted, promoted, seen("key2")]}
     made.answers["encryption_rewrite"] = {"*": {"counts": {"secrets": 3}}}
@@ -31,6 +30,11 @@ def plays(tmp_path: Path) -> Rehearsal:
     made.answers["encryption_stored"] = {"*": {"counts": counts, "names": {"secretbox:key2": ["/a"]}, "read": 3}}
     made.answers["static_pods_hold"] = {"*": {"held": []}}
     return made
+
+
+@pytest.fixture
+def plays(tmp_path: Path) -> Rehearsal:
+    return with_new_key(tmp_path)
 
 
 def test_everybody_writes_under_the_new_key_before_the_old_one_is_dropped(plays: Rehearsal) -> None:

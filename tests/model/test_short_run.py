@@ -1,0 +1,37 @@
+"""The short run: common faults at the worst moments, and a few random sequences with a fixed seed.
+
+`python3 -m tests.faults model` runs a long search, and test_planted_bugs.py checks that this one can fail.
+"""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.model.actions import PowerOff, PowerOn
+from tests.model.outages import is_slow, outages
+from tests.model.rules import OPERATIONS
+from tests.model.scenario import Scenario
+from tests.model.state_machine import Coverage, search
+from tests.model.states import UNFINISHED
+
+SEED, SEQUENCES = 6, 6
+
+
+@pytest.mark.parametrize("operation", ["upgrade", "patch"])
+def test_any_machine_fails_while_a_run_waits(operation: str) -> None:
+    scenarios = [Scenario(*actions) for actions in outages(operation, is_slow)]
+    assert any(not scenario.outcome.has_finished for scenario in scenarios)
+
+
+@pytest.mark.parametrize("state", UNFINISHED)
+def test_the_power_fails_and_a_worker_is_added_in_an_unfinished_state(state: str) -> None:
+    scenario = Scenario(*UNFINISHED[state])
+    hosts = scenario.world.inventory.hosts
+    scenario.do(*map(PowerOff, hosts), *map(PowerOn, hosts))
+    scenario.attempt(OPERATIONS["add-worker"])
+
+
+def test_random_sequences_keep_the_invariants() -> None:
+    coverage = Coverage()
+    search(SEED, SEQUENCES, coverage)
+    assert len(coverage.states) > SEQUENCES
