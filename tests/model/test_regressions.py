@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.model.actions import PREVIEWED, Action, Age, Create, Destroy, Play, PowerOn, Unlist, Wipe
+from tests.model.actions import PREVIEWED, Action, Age, Create, Destroy, Play, PowerOff, PowerOn, Unlist, Wipe
 from tests.model.drivers.backup import MANUAL
 from tests.model.inventory import NEW_VERSION
 from tests.model.rules import OPERATIONS
@@ -115,6 +115,13 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
         Create(local_proxies=True),
         *stopped("restore-cluster", "cp1: restore the PKI"),
         Age(3700),
+    ),
+    "control-plane-misses-an-extension-during-a-rotation": (
+        *stopped("rotate-ca", "cp1: replace the certificates"),
+        PowerOff("cp3"),
+        Age(400),
+        *_in_turn("extend-ca"),
+        PowerOn("cp3"),
     ),
     "running-hosts-are-listed-as-lost": (
         Play("restore_etcd", snapshot=MANUAL, lost_nodes="cp1,cp2,cp3", confirm=PREVIEWED),

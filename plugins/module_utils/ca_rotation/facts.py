@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from ..certificates.inventory import CONTROL_PLANE, ETCD
+from ..certificates.inventory import CONTROL_PLANE, ETCD, PKI
 from ..common import pem
 from ..common.host_choice import best_host
 from ..common.next_steps import Playbook
@@ -17,7 +17,7 @@ from ..common.x509 import expiry_of
 from ..operation.snapshot import Machine
 from .files import Contents
 from .record import CAS, KEY_HOLDERS, PROOF, SIGN, STAGES, HostRecord, Rotation
-from .slots import AUTHORITIES, BUNDLE, parts_of, slots_of
+from .slots import API_CERTIFICATE, AUTHORITIES, BUNDLE, parts_of, slots_of
 
 # With fewer etcd members, the API is down while one restarts.
 QUORUM_SURVIVES = 3
@@ -61,6 +61,12 @@ class RotationMachine(Machine):
 
     def has_expired_certificate(self, now: float) -> bool:
         return any(content.get("cert") and expiry_of(content["cert"]) <= now for content in self.files.values())
+
+    def serves_nothing(self, now: float) -> bool:
+        """Whether this is a control plane whose API server and etcd member both have an expired certificate."""
+        paths = (API_CERTIFICATE, *([f"{PKI}/etcd/peer.crt"] if ETCD in self.roles else []))
+        certificates = [self.files.get(path, {}).get("cert") for path in paths]
+        return all(text and expiry_of(text) <= now for text in certificates)
 
 
 @dataclass(frozen=True)

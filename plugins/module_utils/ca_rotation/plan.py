@@ -141,9 +141,12 @@ class _Planner:
         # An extension during a rotation reissues the CAs in its record, and repeats the current stage with them.
         self.amends = request.mode == EXTEND and self.mode != EXTEND
         self.subjects = self._subjects()
+        # renew_certificates is refused during a rotation, so this run must revive a host that has missed an extension.
+        lapsed = [machine.name for machine in facts.machines if rotation and machine.serves_nothing(facts.now)]
+        self.expired = {*facts.expired, *lapsed}
         # A host that serves nothing comes first, because no other one may stop until it is back.
         # Otherwise the first kubelet to restart is a worker's.
-        self.idle = [machine.name for machine in facts.machines if machine.stopped or machine.name in facts.expired]
+        self.idle = [machine.name for machine in facts.machines if machine.stopped or machine.name in self.expired]
         self.machines = sorted(facts.machines, key=lambda one: (one.name not in self.idle, CONTROL_PLANE in one.roles))
         self.stages = (facts.stage,) if self.amends else route(facts.stage, self.mode, request)
         self.starts = facts.stage in ("", PREPARE) and not request.rollback
@@ -248,7 +251,7 @@ class _Planner:
             groups |= {f"{name}_api": [self.facts.api_host], f"{name}_all": everyone}
         # A kubelet with an expired certificate exits, and would not start the static pods.
         kubelets = self.pending(self.stages[0], KUBELET) if self.stages else []
-        groups["revive"] = [name for name in kubelets if self.outage or name in self.facts.expired]
+        groups["revive"] = [name for name in kubelets if self.outage or name in self.expired]
         groups["outage"] = planes if self.outage else []
         if self.files_only and self.stages:
             name = PASS_OF[self.stages[0]]
