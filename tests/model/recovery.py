@@ -144,8 +144,8 @@ def _check_effects(before: World, play: Play, outcome: Outcome) -> None:
 @dataclass
 class Operator:
     world: World
-    # The commands that the operator has chosen, and that were interrupted or have failed. The latest comes first.
-    unfinished: Sequence[Play]
+    # The operator's commands that were interrupted or have failed, the latest first, and then the edits that are due.
+    unfinished: Sequence[Action]
     # The playbooks that the operator has chosen. Advice to repeat one is not to blame for what it is meant to do.
     chosen: Collection[str]
     runs_left: int
@@ -182,11 +182,14 @@ class Operator:
         first = next((action for entry in way for action in carried_out(self.world, entry)), None)
         return isinstance(first, Play) and (first.playbook, verified.message) in self.failed
 
+    def _has_rejoined(self, action: Action) -> bool:
+        return isinstance(action, actions.Unlist) and action.host in self.world.working_kubelets
+
     def _ways(self, verified: Outcome) -> Iterator[Way]:
         """An alternative has a condition, such as "if it is lost", so it is the last resort."""
         advice = [*self.printed, *self.read(verified, VERIFY)]
         yield from (way for way, rank in advice if rank == 0)
-        yield from ((play,) for play in self.unfinished)
+        yield from ((action,) for action in self.unfinished if not self._has_rejoined(action))
         yield from (way for way, rank in advice if rank > 0)
 
     def _follow(self, way: Way) -> None:
@@ -226,7 +229,7 @@ def allowed_runs(world: World) -> int:
     return MAX_RUNS + sum(machine.is_lost or not machine.files for machine in machines)
 
 
-def recover(outcome: Outcome, last: Action, unfinished: Sequence[Play]) -> list[Action]:
+def recover(outcome: Outcome, last: Action, unfinished: Sequence[Action]) -> list[Action]:
     """The actions that make the cluster healthy after the last one. Raises ViolationError if there are none."""
     chosen = [play.playbook for play in (*unfinished, last) if isinstance(play, Play)]
     operator = Operator(outcome.world, unfinished, chosen, allowed_runs(outcome.world))

@@ -18,6 +18,8 @@ class Scenario:
         self.actions: list[Action] = []
         self.outcome = Outcome(World())
         self.unfinished: list[Play] = []
+        # The inventory edits that finished runs have left to the operator.
+        self.due_edits: list[Action] = []
         if not (actions and isinstance(actions[0], Create)):
             self.do(Create())
         self.do(*actions)
@@ -50,6 +52,7 @@ class Scenario:
         status = self.outcome.status
         assert status == KILLED or not play.stop_at, f"{play} has no such step: {self.outcome.steps}"
         assert {*play.outage[1:]} <= {*self.outcome.steps}, f"{play} has no such step: {self.outcome.steps}"
+        self.due_edits += recovery.after_passing(play) if self.outcome.has_finished else []
         if status != REFUSED:
             self.unfinished = [other for other in self.unfinished if other.playbook != play.playbook]
         if status in (FAILED, KILLED) and not self.outcome.has_finished:
@@ -79,4 +82,4 @@ class Scenario:
     def recovery(self) -> list[Action]:
         """The printed next steps that make the cluster healthy. They are not applied."""
         with self._named_in_failure():
-            return recovery.recover(self.outcome, self.actions[-1], self.unfinished)
+            return recovery.recover(self.outcome, self.actions[-1], [*self.unfinished, *self.due_edits])
