@@ -9,6 +9,8 @@ from typing import Any
 
 # As the value of `confirm`, this stands for the text that the playbook's preview prints.
 PREVIEWED = "PREVIEWED"
+# In place of the host of an outage, this prefix and a list of hosts means that only their API servers crash.
+API_OF = "API of "
 
 
 @dataclass(frozen=True)
@@ -104,6 +106,13 @@ class Destroy(Action):
 @dataclass(frozen=True)
 class Wipe(Action):
     """A fresh machine with the same name and address takes its place."""
+
+    host: str
+
+
+@dataclass(frozen=True)
+class RepairApi(Action):
+    """Remove the cause for which the host's API server keeps crashing."""
 
     host: str
 

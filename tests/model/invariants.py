@@ -138,6 +138,9 @@ class RunWatch:
     def accept(self, world: World) -> None:
         """Compare the next step with this state. Call it after a fault, whose effects are not the run's either."""
         self.has_quorum, self.has_api = world.log is not None, is_api_available(world)
+        # The model restarts one by one what a play restarts at once, so a dead cluster can come up in between.
+        if world.starts_in_parallel and not is_api_available(self.before):
+            self.has_quorum = self.has_api = False
         self.stranded, self.fenced = set(stranded_nodes(world)), stopped_fenced_members(world)
         self.has_backends = bool(world.ready_apis)
 
@@ -170,7 +173,7 @@ class RunWatch:
 
     def after_run(self, *, is_refused: bool, has_passed: bool, message: str) -> None:
         playbook = self.run.playbook
-        if is_refused and self.first_change and not self.run.failed_machine:
+        if is_refused and self.first_change and not self.run.has_outage:
             found = f"{playbook} is refused after the step {self.first_change}: {message}"
             raise ViolationError("a refusal precedes the first change", found)
         for invariant, find in (("mounted files exist", missing_mounts), ("version skew is valid", version_skew)):

@@ -125,6 +125,7 @@ class Machine(Files):
         self.restored_etcd: DataDir | None = None
         # A restore or a recovery has stopped this member. Only that operation may start it.
         self.is_fenced = False
+        self.api_crashes = False
         self.balancer: Balancer | None = None
         # The static pods that have started before their certificates were replaced.
         self.stale_pods: frozenset[str] = frozenset()
@@ -281,7 +282,8 @@ class Machine(Files):
 
     def is_running(self, component: str) -> bool:
         pod = self.pod(component)
-        if not self.is_on or pod is None or (component == ETCD and self.etcd is None):
+        is_broken = {ETCD: self.etcd is None, API: self.api_crashes}.get(component)
+        if not self.is_on or pod is None or is_broken:
             return False
         return f"--{UNKNOWN_FLAG}=true" not in pod.flags and all(path in self.files for path in pod.mounted_files)
 

@@ -1,4 +1,4 @@
-"""Sequences in which a machine loses power during a run."""
+"""Sequences in which a machine loses power, or API servers crash, during a run."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ def kind_of(step: str) -> str:
 
 def is_slow(step: str) -> bool:
     """These steps take minutes on a real cluster, so most failures fall into one of them."""
-    return kind_of(step) in ("cordon", "upgrade the packages", "finish the drained tasks")
+    return kind_of(step) in ("cordon", "upgrade the packages", "finish the drained tasks", "uncordon")
 
 
 def prepared(operation: str) -> tuple[Action, ...]:
@@ -26,7 +26,7 @@ def prepared(operation: str) -> tuple[Action, ...]:
 
 
 def outages(operation: str, is_chosen: Callable[[str], bool]) -> Iterator[tuple[Action, ...]]:
-    """One sequence for each chosen step and each machine."""
+    """One sequence for each chosen step and each victim."""
     *edits, play = prepared(operation)
     assert isinstance(play, Play)
     for step in filter(is_chosen, Scenario(*edits, play).outcome.steps):

@@ -5,7 +5,7 @@ undone: an alternative is tried only in the state that the recommendation has le
 these things:
 
 - Manual work means to repair the hardware: power a machine on, or put a fresh one in place of a lost one. It also means
-  to take a flag out of the inventory that makes the API server exit.
+  to repair a crashing API server, or to take a flag out of the inventory that makes it exit.
 - A command that was interrupted or has failed can be run again, and so can verify. If a playbook fails halfway, the
   operator tries something else until verify reports other problems.
 - A removed machine is taken out of the inventory.
@@ -45,7 +45,8 @@ Way = tuple[Action | next_steps.Manual, ...]
 
 def repairs(world: World) -> list[Action]:
     down = [world.machines[name] for name in world.inventory.hosts if not world.machines[name].is_on]
-    repairs = [actions.Wipe(machine.name) if machine.is_lost else actions.PowerOn(machine.name) for machine in down]
+    repairs: list[Action] = [actions.RepairApi(name) for name, machine in world.machines.items() if machine.api_crashes]
+    repairs += [actions.Wipe(machine.name) if machine.is_lost else actions.PowerOn(machine.name) for machine in down]
     return [*repairs, *([actions.Set(API_FLAGS, {})] if UNKNOWN_FLAG in world.inventory.variables[API_FLAGS] else [])]
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from tests.model.actions import PREVIEWED, Action, Enlist, Play, Set, Wipe
+from tests.model.actions import API_OF, PREVIEWED, Action, Enlist, Play, Set, Wipe
 from tests.model.drivers.backup import LATEST, MANUAL
 from tests.model.inventory import API_FLAGS, CNI, ENCRYPTION, NEW_VERSION, OTHER_VIP, UNKNOWN_FLAG, VIP_VARIABLE
 
@@ -55,6 +55,7 @@ VARIANTS: dict[str, tuple[Action, ...]] = {
 OPERATIONS = BASIC_OPERATIONS | VARIANTS
 # Between runs, lb2 and w2 would behave like lb1 and w1. During a run, one load balancer has its turn before the other.
 VICTIMS = (*CONTROL_PLANES, "w1", "lb1")
-VICTIMS_DURING_RUNS = (*VICTIMS, "lb2")
+# Only a failure that spares etcd can leave a cluster with quorum, but with a single API server.
+VICTIMS_DURING_RUNS = (*VICTIMS, "lb2", f"{API_OF}cp2,cp3")
 # After these many days, the certificates have expired, or also the CAs.
 DURATIONS = (400, 3700)

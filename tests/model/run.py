@@ -74,8 +74,8 @@ class Run:
         # The next steps that the run prints without failing.
         self.printed: list[NextStep] = []
         self.is_before_the_plan = False
-        # The machine that has lost power during this run, and whether the run has yet to get a chance to notice.
-        self.failed_machine = ""
+        # Whether something has failed during this run, and whether the run has yet to get a chance to notice.
+        self.has_outage = False
         self.is_surprised = False
         self.variables.setdefault(VERSION, self._running_version())
         for variables in self.hostvars.values():

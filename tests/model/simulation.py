@@ -14,7 +14,7 @@ from unittest.mock import patch
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
 from tests.model import actions, invariants
-from tests.model.actions import PREVIEWED, Action, Play
+from tests.model.actions import API_OF, PREVIEWED, Action, Play
 from tests.model.drivers.playbooks import DRIVERS
 from tests.model.drivers.verify import CLOSING
 from tests.model.inventory import ADDRESSES, ENCRYPTION, OLD_VERSION, PROXIES, VIP_VARIABLE, Inventory
@@ -104,14 +104,18 @@ class _Steps:
         if step == self.play.stop_at:
             raise Killed
         if step in self.play.outage[1:]:
-            self._cut_power(self.play.outage[0])
+            self._inject(self.play.outage[0])
 
-    def _cut_power(self, host: str) -> None:
+    def _inject(self, victim: str) -> None:
         world = self.run.world
-        world.machines[host].power_off()
+        if victim.startswith(API_OF):
+            for name in victim.removeprefix(API_OF).split(","):
+                world.machines[name].api_crashes = True
+        else:
+            world.machines[victim].power_off()
+            self.failed = world.machines[victim].copy(world)
         world.settle()
-        self.failed = world.machines[host].copy(world)
-        self.run.failed_machine, self.run.is_surprised = host, True
+        self.run.has_outage = self.run.is_surprised = True
         self.watch.accept(world)
 
     def _reject_change_of_failed_machine(self) -> None:
@@ -137,7 +141,7 @@ def _play(before: World, play: Play) -> Outcome:
         watch.after_failure()
     watch.after_run(is_refused=status == REFUSED, has_passed=status == PASSED, message=message)
     # A check that stops a run halfway leaves it to be resumed, like any other failure.
-    status = FAILED if status == REFUSED and run.failed_machine else status
+    status = FAILED if status == REFUSED and run.has_outage else status
     printed, names, plays = tuple(run.printed), tuple(steps.names), tuple(run.plays)
     return Outcome(world.copy(), status, message, printed, names, plays, tuple(world.calls), watch.has_caused_outage)
 
@@ -193,6 +197,8 @@ def _happen(before: World, action: Action) -> Outcome:
             invariants.check_fences(invariants.stopped_fenced_members(before), world, "the boot service")
     elif isinstance(action, actions.Wipe):
         world.machines[action.host] = Machine(world, action.host)
+    elif isinstance(action, actions.RepairApi):
+        world.machines[action.host].api_crashes = False
     elif isinstance(action, actions.ReloadHaproxy):
         machine = world.machines[action.host]
         machine.balancer = machine.balancer and replace(machine.balancer, drained=frozenset())

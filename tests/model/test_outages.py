@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.model.outages import kind_of, outages, prepared
+from tests.model.outages import is_slow, kind_of, outages, prepared
 from tests.model.rules import BASIC_OPERATIONS, VICTIMS_DURING_RUNS
 from tests.model.scenario import Scenario
 
@@ -22,3 +22,9 @@ def test_a_machine_fails_after_each_kind_of_step(operation: str) -> None:
     for number, step in enumerate(first_steps.values()):
         sequences = list(outages(operation, step.__eq__))
         Scenario(*sequences[number % len(VICTIMS_DURING_RUNS)]).recovery()
+
+
+@pytest.mark.slow
+def test_anything_fails_while_an_upgrade_waits() -> None:
+    scenarios = [Scenario(*actions) for actions in outages("upgrade", is_slow)]
+    assert any(not scenario.outcome.has_finished for scenario in scenarios)

@@ -17,9 +17,9 @@ from tests.model.states import UNFINISHED
 SEED, SEQUENCES = 6, 6
 
 
-@pytest.mark.parametrize("operation", ["upgrade", "patch"])
-def test_any_machine_fails_while_a_run_waits(operation: str) -> None:
-    scenarios = [Scenario(*actions) for actions in outages(operation, is_slow)]
+def test_anything_fails_while_a_run_waits() -> None:
+    """A reboot with OS updates stops every part of every kind of machine."""
+    scenarios = [Scenario(*actions) for actions in outages("patch", is_slow)]
     assert any(not scenario.outcome.has_finished for scenario in scenarios)
 
 
