@@ -13,6 +13,10 @@ Durations:
     Times exclude downloads, and repeated runs show the median. The [baseline scripts](../bench/README.md#baselines) run the same
     commands without any checks. On two shared cores, Ansible's own CPU time adds to every duration, so the ratios to them depend on the CPU
     and have no target. The comparisons with the last release alternate between both versions on one cluster.
+
+    Nodes take turns in an upgrade, so each adds its own overhead. `tests/unit/plays/test_roll_cost_plays.py` counts it with two load
+    balancers. With a bundle, Ansible forks 12 times in a worker's turn, and 32 times in a control plane's, which makes 20 remote
+    calls. Packages, a new etcd and being the first control plane add up to 6 forks and 4 calls.
   figures:
     - text: "Install and verify a cluster"
       headline: "Install and verify a cluster, without downloads"

@@ -73,7 +73,7 @@ def test_a_control_plane_returns_if_a_load_balancer_becomes_unreachable(tmp_path
     plays = powered(tmp_path)
     in_service = plays.answers["lb_backend"]["*"]
     drained = in_service | {"servers": {"cp1": {"up": True, "admin": "drain"}}}
-    plays.answers["lb_backend"] |= {"lb1": [*[in_service] * 5, drained], "lb2": [*[in_service] * 4, LOST]}
+    plays.answers["lb_backend"] |= {"lb1": [*[in_service] * 4, drained], "lb2": [*[in_service] * 3, LOST]}
     plays.answers["kube_drain"] = {"*": cordoning("cp1")}
     assert plays.play("reboot", "-e", "nodes=cp1,w1") == 2, plays.output
     expected = ["drained cp1", "drained cp1", "ready cp1", "healthy cp1", "uncordoned cp1", "abort cp1"]
@@ -133,7 +133,7 @@ def test_a_rebooted_control_plane_returns_although_the_first_load_balancer_has_d
     plays = powered(tmp_path)
     in_service = plays.answers["lb_backend"]["*"]
     drained = in_service | {"servers": {"cp1": {"up": True, "admin": "drain"}}}
-    plays.answers["lb_backend"] |= {"lb1": [*[in_service] * 5, LOST], "lb2": [*[in_service] * 5, drained]}
+    plays.answers["lb_backend"] |= {"lb1": [*[in_service] * 4, LOST], "lb2": [*[in_service] * 4, drained]}
     plays.answers["kube_drain"] = {"*": cordoning("cp1")}
     plays.answers["machine_step"] = {"*": CHANGED}
     assert plays.play("reboot", "-e", "nodes=cp1") == 2, plays.output

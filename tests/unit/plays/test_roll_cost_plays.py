@@ -14,7 +14,6 @@ import pytest
 from tests.unit.plays.rehearsal import Rehearsal
 from tests.unit.plays.test_proxy_scale_plays import turns
 from tests.unit.plays.test_upgrade_plays import running
-from tests.unit.preflight_world import PLANES
 from tests.unit.upgrade_world import NEW, OLD, cluster_result
 
 
@@ -50,11 +49,9 @@ def test_packages_and_a_new_etcd_stay_within_the_limits(plays: Rehearsal) -> Non
     plays.answers["static_pods"] = {"*": {"touches_etcd": True}}
     assert plays.play("upgrade", "-e", f"kube_version={NEW}") == 0, plays.output
     forks = forks_in_turn(plays)
-    assert forks.keys() == {*PLANES, "w1"}
-    assert forks["w1"] <= 15
-    assert max(forks.values()) <= 40
+    assert forks == {"cp2": 38, "cp3": 36, "cp1": 36, "w1": 14}
     # etcd's tools are in no package, and its member needs two calls before it stops.
-    assert remote_calls_in_turn(plays)["cp3"] == 23
+    assert remote_calls_in_turn(plays) == {"cp2": 24, "cp3": 23, "cp1": 23, "w1": 4}
     installed = [
         call.arguments.get("only") or call.arguments["packages"]
         for call in turns(plays.calls)["cp3"]

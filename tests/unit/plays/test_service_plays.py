@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from tests.unit.plays.test_power_plays import powered, story
 from tests.unit.plays.test_removal_plays import Make, make  # noqa: F401 - a fixture
 from tests.unit.plays.test_upgrade_plays import running
@@ -54,19 +56,18 @@ def test_a_control_plane_is_not_removed_if_the_others_fail_during_its_drain(make
     assert plays.order() == ["kube_drain cp3"]
 
 
-def test_the_first_check_reads_haproxy_again_only_if_a_drain_was_undone(tmp_path: Path) -> None:
+@pytest.mark.parametrize(("admin", "backends_up"), [("ready", 2), ("drain", 3)])
+def test_the_first_check_reads_haproxy_again_only_if_a_drain_was_undone(
+    tmp_path: Path, admin: str, backends_up: int
+) -> None:
     plays = powered(tmp_path)
     in_service = plays.answers["lb_backend"]["*"]
+    cp1_is_out = {"backends_up": 2, "servers": in_service["servers"] | {"cp1": {"up": False, "admin": admin}}}
+    # The plan gets the first answer, and undo_drain.yml the second.
+    plays.answers["lb_backend"]["lb2"] = [in_service, in_service | cp1_is_out, in_service]
     plays.answers["etcd_gate"] = {"*": REFUSED}
-    plays.answers["lb_backend"]["lb2"] = [in_service, in_service | {"backends_up": 1}, in_service]
     assert plays.play("reboot", "-e", "nodes=cp1") != 0
-    assert plays.of("etcd_gate")[0].arguments["backends_up"] == 1, plays.output
-
-    drained = {"backends_up": 2, "servers": in_service["servers"] | {"cp1": {"up": False, "admin": "drain"}}}
-    plays.answers["lb_backend"]["lb2"] = [*[in_service] * 3, in_service | drained, in_service]
-    (plays.folder / "count_lb_backend_lb2").write_text("2")
-    assert plays.play("reboot", "-e", "nodes=cp1") != 0
-    assert plays.of("etcd_gate")[0].arguments["backends_up"] == in_service["backends_up"], plays.output
+    assert plays.of("etcd_gate")[0].arguments["backends_up"] == backends_up, plays.output
 
 
 def test_hosts_of_one_batch_keep_the_order_of_their_own_steps(tmp_path: Path) -> None:
