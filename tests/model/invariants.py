@@ -138,8 +138,10 @@ class RunWatch:
     def accept(self, world: World) -> None:
         """Compare the next step with this state. Call it after a fault, whose effects are not the run's either."""
         self.has_quorum, self.has_api = world.log is not None, is_api_available(world)
-        # The model restarts one by one what a play restarts at once, so a dead cluster can come up in between.
-        if world.starts_in_parallel and not is_api_available(self.before):
+        # A cluster that was down can come up between the restarts that revive it, and go down again: the model restarts
+        # one by one what a play restarts at once, and fewer than three members cannot spare any.
+        is_too_small = world.log is not None and len(world.log.voters) < 3
+        if (world.starts_in_parallel or is_too_small) and self.before.log is None:
             self.has_quorum = self.has_api = False
         self.stranded, self.fenced = set(stranded_nodes(world)), stopped_fenced_members(world)
         self.has_backends = bool(world.ready_apis)

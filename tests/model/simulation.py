@@ -137,7 +137,9 @@ def _play(before: World, play: Play) -> Outcome:
     world.on_change = steps.on_change
     with _clock_of(world):
         status, message = _drive(run)
-    if status in (REFUSED, FAILED):
+    # A change that fails by itself keeps its machine out of service on purpose, whatever fails afterwards.
+    fails_anyway = bool(play.outage) and status == FAILED and not apply(before, play.undisturbed()).has_finished
+    if status in (REFUSED, FAILED) and not fails_anyway:
         watch.after_failure()
     watch.after_run(is_refused=status == REFUSED, has_passed=status == PASSED, message=message)
     # A check that stops a run halfway leaves it to be resumed, like any other failure.

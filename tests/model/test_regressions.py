@@ -123,6 +123,7 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
         *_in_turn("extend-ca"),
         PowerOn("cp3"),
     ),
+    "ca-expires-during-a-replacement": (*stopped("replace-control-plane", "remove the etcd member cp2"), Age(3700)),
     "running-hosts-are-listed-as-lost": (
         Play("restore_etcd", snapshot=MANUAL, lost_nodes="cp1,cp2,cp3", confirm=PREVIEWED),
     ),

@@ -313,7 +313,7 @@ def check_etcd(etcd: Mapping[str, Any], expected: Sequence[str]) -> list[Row]:
             name,
             "fail",
             "not a member",
-            NextStep("Run ", Playbook("replace_node", nodes=name), OR, ". If it has never joined, run ", SITE),
+            NextStep("If it was a member, ", replace_or_remove(name), OR, ". If it has never joined, run ", SITE),
         )
         for name in expected
         if name not in present
