@@ -109,10 +109,9 @@ def node_info(
 def etcd_sample(world: World, hosts: Iterable[str]) -> Sample:
     """What a client sees that asks the members on these hosts. A member that has been removed has exited."""
     running = world.running_members()
-    if world.log:
-        removed = [name for name, data in running.items() if data.log.cluster_id == world.log.cluster_id]
-        removed = [name for name in removed if running[name].member_id not in (m.id for m in world.log.members)]
-        running = {name: data for name, data in running.items() if name not in removed}
+    newest = {data.log.cluster_id: data.log for data in sorted(running.values(), key=lambda data: data.log.index)}
+    ids = {(log.cluster_id, member.id) for log in newest.values() for member in log.members}
+    running = {name: data for name, data in running.items() if (data.log.cluster_id, data.member_id) in ids}
     asked = sorted((name for name in hosts if name in running), key=lambda name: name not in world.serving_members)
     if not asked:
         raise UnreachableError("No etcd member responds")

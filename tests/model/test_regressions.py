@@ -124,6 +124,7 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
         PowerOn("cp3"),
     ),
     "ca-expires-during-a-replacement": (*stopped("replace-control-plane", "remove the etcd member cp2"), Age(3700)),
+    "quorum-lost-during-a-replacement": (*stopped("replace-control-plane", "remove the etcd member cp2"), Wipe("cp3")),
     "running-hosts-are-listed-as-lost": (
         Play("restore_etcd", snapshot=MANUAL, lost_nodes="cp1,cp2,cp3", confirm=PREVIEWED),
     ),
