@@ -141,7 +141,14 @@ def upgrade(site: Site) -> str:
 
 
 def converged(site: Site) -> str:
-    return problem_of(play(site, "site-again", "site"), unchanged=True)
+    """Debian 13's keepalived can check HAProxy more often than once a second, and `site` makes use of that."""
+    expected = {name: text.replace("interval 1\n", "interval 0.3\n") for name, text in on_each(site, KEPT).items()}
+    run = play(site, "site-adapts", "site")
+    if others := [task for task in run.changed_tasks() if "kube_lb" not in task]:
+        return f"changed: {others}"
+    problems = [problem_of(run) or problem_of(play(site, "site-again", "site"), unchanged=True)]
+    problems += [f"unexpected files on {name}" for name, text in on_each(site, KEPT).items() if text != expected[name]]
+    return "; ".join(filter(None, problems))
 
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
@@ -150,7 +157,7 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
         ("`site` installs the cluster on Debian 12", partial(install, site)),
         ("`maintain` restarts services, fails on a control plane and resumes", partial(probed, site, maintain)),
         ("`reboot` upgrades to Debian 13, fails on the worker and resumes", partial(probed, site, upgrade)),
-        ("`site` changes nothing on Debian 13", partial(converged, site)),
+        ("`site` then changes only the interval of keepalived's check", partial(probed, site, converged)),
     ]
     return numbered_steps.run(site, {1: steps}, only)
 
