@@ -6,7 +6,6 @@
     rolespec_validate: false
   vars:
     etcd_stop_member: "{{ service_etcd_member | default(inventory_hostname) }}"
-    etcd_stop_has_peers: true
     etcd_member_urls: "{{ service_etcd_urls | default(__cluster.etcd_urls) }}"
     etcd_allow_downtime: "{{ __service.allow_downtime }}"
     etcd_wait_seconds: 60

@@ -25,7 +25,7 @@ etcd_allow_downtime: false
 etcd_restart_reads: []
 etcd_stop_member: "{{ inventory_hostname }}"
 etcd_stop_from: ""
-etcd_stop_has_peers: "{{ etcd_member_urls | quorum.kubeadm.as_list | length > 1 }}"
+etcd_stop_has_peers: true
 etcd_stop_enforced: true
 etcd_renew_within_days: 90
 etcd_renew_valid_days: 0

@@ -176,7 +176,7 @@ argument_specs:
       etcd_stop_has_peers:
         description: Whether there is another member to take over leadership.
         type: bool
-        default: "{{ etcd_member_urls | quorum.kubeadm.as_list | length > 1 }}"
+        default: true
       etcd_stop_enforced:
         description: If false, leadership stays, and the result of the check is only shown.
         type: bool

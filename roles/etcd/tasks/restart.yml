@@ -10,6 +10,8 @@
   block:
     - name: restart | Prepare etcd to lose the member
       ansible.builtin.import_tasks: prepare_stop.yml
+      vars:
+        etcd_stop_has_peers: "{{ etcd_member_urls | quorum.kubeadm.as_list | length > 1 }}"
 
     - name: restart | Request the restart
       ansible.builtin.debug:

@@ -21,6 +21,7 @@ SPECIAL: dict[str, tuple[tuple[str, ...], bool]] = {
     "replace_node": (("-e", "nodes=cp1"), False),
     "upgrade": (("-e", "kube_version=1.36.3"), False),
     "upgrade_etcd": ((), True),
+    "maintain": (("-e", "roll_drained_tasks=quorum.kubeadm.debian_13"), False),
     "shutdown": (("-e", "confirm=kubernetes"), False),
     "scale_etcd": (("-e", "etcd_remove=etcd3"), True),
     "drill": (("-e", "drill=api_server", "-e", "kube_drill_allowed=true", "-e", "confirm=kubernetes"), False),
