@@ -27,6 +27,7 @@ argument_specs:
           every control plane is upgraded or selected.
         default_text: all
         metavar: cp1,w1
+        source: extra_vars
       roll_until:
         aliases: [upgrade_until]
       roll_batch:

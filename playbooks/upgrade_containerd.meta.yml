@@ -26,6 +26,7 @@ argument_specs:
         description: Upgrade only these nodes, separated by commas. A name that starts with V(!) is excluded.
         default_text: all
         metavar: cp1,w1
+        source: extra_vars
       roll_until:
         aliases: [upgrade_until]
       roll_batch:

@@ -26,6 +26,7 @@ argument_specs:
         description: Upgrade only these members, separated by commas. A name that starts with V(!) is excluded.
         default_text: all
         metavar: etcd1
+        source: extra_vars
       roll_until:
         description: Stop after this member, and leave the rest unchanged.
       allow_downtime:

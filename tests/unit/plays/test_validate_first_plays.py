@@ -269,6 +269,13 @@ CASES = (
     Case("move_node", "not safe to take cp3 down", readdressed, "nodes=cp1", answers={"etcd_gate": {"*": UNSAFE}}),
     Case("drill", "drill_directory is '/dev/null/x'", options="drill=api_server drill_directory=/dev/null/x"),
     Case("reboot", "w1: it does not respond", powered, answers={"machine_info": {"w1": DENIED}}),
+    Case(
+        "maintain",
+        "w1: it does not respond",
+        powered,
+        "roll_drained_tasks=quorum.kubeadm.debian_13",
+        answers={"machine_info": {"w1": DENIED}},
+    ),
     Case("shutdown", "-e confirm=kubernetes", powered, "confirm=yes"),
     Case("backup_etcd", "invalid: old_after_hours", variables={"etcd_backup_old_after_hours": 6}),
     Case("monitoring", "w2: it runs Rocky Linux 9.4", rocky_worker, monitors=("lb1",)),

@@ -75,7 +75,9 @@ def test_a_limit_is_named_as_the_cause(playbook: str) -> None:
 
 
 def test_the_message_names_the_options_that_select_hosts() -> None:
-    with pytest.raises(InputError, match=r"excludes w2.*add -e roll_only=GROUP or -e roll_until=HOST$"):
+    with pytest.raises(
+        InputError, match=r"excludes w2.*add -e nodes=NAME or -e roll_only=GROUP or -e roll_until=HOST$"
+    ):
         check_limit("upgrade", HOSTS - {"w2"})
 
 

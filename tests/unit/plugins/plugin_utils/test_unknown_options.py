@@ -40,7 +40,7 @@ def check(playbook: str, file: dict[str, Any] | None = None, inventory: str = ""
         ("reboot", "NODES"),
         ("reboot", "host"),
         ("reboot", "upgrade_until"),
-        ("upgrade", "nodes"),
+        ("upgrade", "upgrade_nodes"),
         ("upgrade", "upgrade_only"),
         ("upgrade", "migrate_until"),
         ("upgrade_etcd", "etcd_remove"),
@@ -65,7 +65,7 @@ def test_the_playbooks_own_selector_prevents_the_refusal() -> None:
     assert check("reboot", {"node": "cp1"}, reboot_hosts="w1") == []
     assert check("reboot", {"node": "cp1"}, inventory="roll_only") == []
     (warning,) = check("upgrade", node="w1", roll_only="ingress")
-    assert warning.startswith("upgrade has no option node, and ignores it. To select machines, use -e roll_only=GROUP")
+    assert warning.startswith("upgrade has no option node, and ignores it. To select machines, use -e nodes=NAME")
 
 
 def test_an_empty_selector_or_one_in_the_inventory_does_not_excuse_a_typed_mistake() -> None:

@@ -164,7 +164,7 @@ def test_a_plan_is_refused_only_for_the_hosts_that_it_touches(monkeypatch: pytes
     monkeypatch.setattr(operation_step, "show_plan", MagicMock())
     step = importlib.import_module(f"{STEPS}.{name}_plan").Step
     action = MagicMock(STATIC_POD_GROUPS=step.STATIC_POD_GROUPS, _task=MagicMock(check_mode=False, action="step"))
-    playbooks = "".join(path.read_text() for path in PLAYBOOKS.glob("*.yml"))
+    playbooks = "".join(path.read_text() for path in (*PLAYBOOKS.glob("*.yml"), *PLAYBOOKS.glob("phases/*.yml")))
     assert step.STATIC_POD_GROUPS
     for group in step.STATIC_POD_GROUPS:
         assert re.search(rf"\b{group}\b", playbooks)

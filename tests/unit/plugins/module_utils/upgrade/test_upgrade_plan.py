@@ -207,7 +207,11 @@ def test_a_host_that_is_away_and_one_that_is_no_node() -> None:
 def test_a_node_that_is_not_in_the_inventory_is_left_alone() -> None:
     given = inspection()
     given.api["cluster"]["nodes"].append({"name": "other", "ready": False, "kubelet_version": "1.20.0"})
-    assert planned(given).findings == []
+    outcome = planned(given)
+    (finding,) = outcome.findings
+    assert (finding.host, finding.level) == ("other", "warning")
+    assert "can stall the rollout of kube-proxy" in finding.found
+    assert "other" not in outcome.values["todo"]
 
 
 def test_external_etcd_is_only_judged() -> None:
