@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: as_host_files
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.4.0
+  version_added: 0.5.0
   short_description: (Internal) Validate a list of files from the inventory
   description:
     - Refuses a mode that is not an octal string, and content that would be written in Python's notation.

@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: as_taints
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.4.0
+  version_added: 0.5.0
   short_description: (Internal) Convert taints to a list of mappings
   description:
     - Accepts mappings, and kubectl's V(key=value:Effect) and V(key:Effect).

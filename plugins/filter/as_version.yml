@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: as_version
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.4.0
+  version_added: 0.5.0
   short_description: (Internal) Drop the leading v of a version
   description:
     - Converts V(v1.37.3), as kubectl prints it, to V(1.37.3). Returns any other value as it is.

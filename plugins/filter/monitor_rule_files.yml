@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: monitor_rule_files
   author:
     - quorum.kubeadm contributors (@quorum-kubeadm)
-  version_added: 0.4.0
+  version_added: 0.5.0
   short_description: (Internal) Read custom Prometheus rule files
   description:
     - Returns the files as O(quorum.kubeadm.host_config#module:files), without expanding their templates.

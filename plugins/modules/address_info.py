@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: address_info
 short_description: (Internal) Read the addresses of a host, and those that it has recorded for other machines
-version_added: 0.4.0
+version_added: 0.5.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: adopt_balancer
 short_description: (Internal) Put a hand-built keepalived and HAProxy under the kube_lb role, or restore them
-version_added: 0.4.0
+version_added: 0.5.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: host_profile_info
 short_description: (Internal) Read the state of a host for a comparison with its peers
-version_added: 0.4.0
+version_added: 0.5.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: snapshot_fetch
 short_description: (Internal) Copy an etcd snapshot from a host to the controller
-version_added: 0.4.0
+version_added: 0.5.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: system_objects_info
 short_description: (Internal) Compare the cluster's system objects with their manifests
-version_added: 0.4.0
+version_added: 0.5.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:

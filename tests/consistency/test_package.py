@@ -173,7 +173,9 @@ def test_the_changelog_starts_with_this_version_and_has_every_version_added() ->
     with_commit = re.findall(r"^## (\S+) \([0-9a-f]{8}\) ", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)
     assert set(releases[1:]) <= set(with_commit)
     sources = [path.read_text() for pattern in ("*/*.py", "*/*.yml") for path in (ROOT / "plugins").glob(pattern)]
-    assert set(re.findall(r"version_added: (\S+)", "\n".join(sources))) <= set(releases)
+    major, minor, _patch = releases[0].split(".")
+    upcoming = [f"{major}.{int(minor) + 1}.0"] if "\n## Unreleased\n" in (ROOT / "CHANGELOG.md").read_text() else []
+    assert set(re.findall(r"version_added: (\S+)", "\n".join(sources))) <= {*releases, *upcoming}
 
 
 @pytest.mark.slow

@@ -31,7 +31,7 @@ def affected_by(name: str) -> list[str]:
     [
         ("plugins/module_utils/power/reboot_checks.py", "rehearsals:power_plays", "molecule:kube_lb"),
         ("playbooks/tasks/upgrade/kubelet.yml", "rehearsals:upgrade_plays", "rehearsals:backup_plays"),
-        ("playbooks/tasks/reboot/upgrade_packages.yml", "rehearsals:power_plays", "integration:etcd_member"),
+        ("playbooks/tasks/reboot/upgrade_packages.yml", "rehearsals:abort_plays", "integration:etcd_member"),
         ("roles/kube_lb/templates/keepalived.conf.j2", "molecule:kube_lb", "molecule:containerd"),
         ("roles/kube_worker/tasks/join.yml", "molecule:cluster", "molecule:kube_host"),
         ("plugins/modules/etcd_member.py", "integration:etcd_member", "rehearsals:site_plays"),

@@ -27,12 +27,12 @@ class Step(OperationStep):
     SPEC = SPEC
     REPORTS_NO_FINDINGS = False
 
-    def plan_operation(self, arguments: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
+    def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         snapshot = read_snapshot(task_vars)
         results = host_results(task_vars, [machine.name for machine in snapshot.responding], VERIFY_FACTS)
         reports = {name: result.get("node") for name, result in results.items()}
-        options = self.roll_options(snapshot, task_vars)
-        paths, source = arguments["files"], arguments["source"]
+        roll_options = self.roll_options(snapshot, task_vars)
+        paths, source = options["files"], options["source"]
         if paths is None and source is None:
-            return plan_repairs(snapshot, options, reports)
-        return plan_files(snapshot, options, FileRequest(as_names(paths or ""), str(source or "")), reports)
+            return plan_repairs(snapshot, roll_options, reports)
+        return plan_files(snapshot, roll_options, FileRequest(as_names(paths or ""), str(source or "")), reports)
