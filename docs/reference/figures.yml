@@ -77,7 +77,8 @@ Pod startup:
     pod network. *Status* is the kubelet's delay in reporting the start.
 
     `verify` starts a pod on up to six nodes at once, runs its other checks meanwhile, and reports the slowest pod in whole seconds.
-    In the lab those nodes share two cores, so its figure includes their competition for CPU time.
+    In the lab those nodes share two cores, so its figure includes their competition for CPU time: starting one pod on every node
+    at once already doubles the time. The last row also has a slower CPU and a CPU limit, whose shares of its delay are not measured.
   figures:
     - {text: "One pod at a time, 99th percentile", from: [bench, pod-startup], row: "one at a time,", target: "5 s"}
     - text: "Its stages"
