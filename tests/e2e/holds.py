@@ -26,9 +26,10 @@ apt-get --simulate dist-upgrade
 echo ---
 apt-get --simulate --ignore-hold -o Dir::Etc::PreferencesParts=/dev/null upgrade
 """
-# Steps in the record of an upgrade. After the first one every node is staged. After the second one a control plane has
-# the new kubeadm. No package is installed before the next drain or restart of static pods has finished.
-STAGED, KUBEADM_INSTALLED = "snapshot", "out of HAProxy, kubeadm"
+# After the record's snapshot step, every node is staged. A control plane has the new kubeadm when its API server's
+# manifest is moved or replaced. No package is installed before the next drain or restart of static pods has finished.
+STAGED, KUBEADM_INSTALLED = "snapshot", "kubeadm installed"
+API_SERVER_IMAGE = "grep -hs image: /etc/kubernetes/manifests/kube-apiserver.yaml || true"
 
 
 @dataclass(frozen=True)
@@ -72,23 +73,24 @@ def hold_problems(site: Site, names: Sequence[str] = (), version: str = "") -> l
 
 
 @contextmanager
-def holds_during_upgrade(site: Site) -> Iterator[dict[str, dict[str, Holds]]]:
+def holds_during_upgrade(site: Site, control_planes: Sequence[str]) -> Iterator[dict[str, dict[str, Holds]]]:
     """Read the holds where a stopped or killed upgrade leaves a node half done. Yields them by step and node."""
     records = site.inventory / ".upgrades"
     earlier = set(records.glob("*.events"))
     seen: dict[str, dict[str, Holds]] = {STAGED: {}, KUBEADM_INSTALLED: {}}
-    handled: set[tuple[str, str]] = set()
+    old_images = {name: site.on(name, "sh", "-c", API_SERVER_IMAGE) for name in control_planes}
     errors: list[LabError] = []
 
     def follow() -> None:
-        for path in set(records.glob("*.events")) - earlier:
-            for step, node in _steps(path):
-                if step in seen and (step, node) not in handled:
-                    handled.add((step, node))
-                    try:
-                        seen[step] |= read_holds(site, () if step == STAGED else [node])
-                    except LabError as exc:
-                        errors.append(exc)
+        try:
+            if seen[STAGED]:
+                for name in old_images.keys() - seen[KUBEADM_INSTALLED].keys():
+                    if site.on(name, "sh", "-c", API_SERVER_IMAGE) != old_images[name]:
+                        seen[KUBEADM_INSTALLED] |= read_holds(site, [name])
+            elif any(STAGED in _steps(path) for path in set(records.glob("*.events")) - earlier):
+                seen[STAGED] |= read_holds(site)
+        except LabError as exc:
+            errors.append(exc)
 
     with repeating(follow, 1.0):
         yield seen
@@ -96,7 +98,7 @@ def holds_during_upgrade(site: Site) -> Iterator[dict[str, dict[str, Holds]]]:
         raise errors[0]
 
 
-def _steps(path: Path) -> list[tuple[str, str]]:
+def _steps(path: Path) -> list[str]:
     # The last line is empty, or is still being written.
     events = map(json.loads, path.read_text(encoding="utf-8").split("\n")[:-1])
-    return [(event["step"], event["node"]) for event in events if event["event"] == "step"]
+    return [event["step"] for event in events if event["event"] == "step"]

@@ -66,7 +66,7 @@ def upgraded(site: Site, workload: Workload, midway: dict[str, dict[str, Holds]]
     with (
         watched(site, workload, "upgrade", rate=E2E_RATE) as seen,
         witnessed(site, "upgrade") as witness,
-        holds_during_upgrade(site) as holds,
+        holds_during_upgrade(site, ("cp1", "cp2", "cp3")) as holds,
     ):
         told = ("-e", f"upgrade_availability_file={seen.summary}")
         run = site.play(UPGRADE, "-e", f"kube_version={KUBE_VERSION}", *told, *TWO_AT_A_TIME)
