@@ -16,14 +16,24 @@ WRITES = 300
 
 
 def lose_majority(cluster: EtcdCluster) -> EtcdWriter:
-    """Kill all members but the first at once, so that they cannot notify it. Then stop the first as well."""
+    """Kill all members but the first under load, so that they cannot notify it. Then stop the first as well.
+
+    A minority goes first. Otherwise the others could acknowledge a write that a slow first member has never received.
+    """
     context = client_context(cluster.authority.pair, cluster.client)
     writer = EtcdWriter(lambda: [one.url for one in cluster.members.values()], context, rate=400, streams=6)
     writer.start()
     try:
         eventually(lambda: len(writer.acknowledged), lambda count: count > WRITES, 60)
-        for name in list(cluster.members)[1:]:
-            cluster.members[name].kill()
+        others = list(cluster.members.values())[1:]
+        tolerance = len(others) // 2
+        for member in others[:tolerance]:
+            member.kill()
+        # Each stream may still get one response from the former quorum.
+        stale = len(writer.acknowledged) + writer.streams
+        eventually(lambda: len(writer.acknowledged), lambda count: count > stale, 60)
+        for member in others[tolerance:]:
+            member.kill()
         time.sleep(0.5)
     finally:
         writer.stop()

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import threading
+from collections.abc import Sequence
 from pathlib import Path
 from types import SimpleNamespace
 from typing import cast
@@ -40,13 +41,15 @@ def test_another_version_is_a_problem() -> None:
 
 
 @pytest.mark.slow
-def test_the_steps_of_the_new_record_are_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_holds_are_read_after_the_snapshot_and_when_a_manifest_changes(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     def events(*steps: tuple[str, str]) -> str:
         return "".join(json.dumps({"event": "step", "step": step, "node": node}) + "\n" for step, node in steps)
 
     done = threading.Event()
 
-    def read_holds(_site: Site, names: list[str]) -> dict[str, holds.Holds]:
+    def read_holds(_site: Site, names: Sequence[str] = ()) -> dict[str, holds.Holds]:
         if names:
             done.set()
         return dict.fromkeys(names or ["all"], read(()))
@@ -54,10 +57,12 @@ def test_the_steps_of_the_new_record_are_followed(tmp_path: Path, monkeypatch: p
     monkeypatch.setattr(holds, "read_holds", read_holds)
     records = tmp_path / ".upgrades"
     records.mkdir()
-    (records / "old.events").write_text(events((holds.KUBEADM_INSTALLED, "cp3")))
-    with holds.holds_during_upgrade(cast(Site, SimpleNamespace(inventory=tmp_path))) as seen:
-        steps = events((holds.STAGED, "cp2"), ("gate", "cp1"), (holds.KUBEADM_INSTALLED, "cp2"))
-        (records / "new.events").write_text(steps + '{"event": "st')
+    (records / "old.events").write_text(events((holds.STAGED, "cp3")))
+    images = {"cp1": "image: old", "cp2": "image: old"}
+    site = SimpleNamespace(inventory=tmp_path, on=lambda name, *_command: images[name])
+    with holds.holds_during_upgrade(cast(Site, site), list(images)) as seen:
+        (records / "new.events").write_text(events((holds.STAGED, "cp2"), ("gate", "cp1")) + '{"event": "st')
+        images["cp2"] = ""
         assert done.wait(30)
     assert {step: list(nodes) for step, nodes in seen.items()} == {
         holds.STAGED: ["all"],
