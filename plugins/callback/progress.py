@@ -52,8 +52,8 @@ EXAMPLES = r"""
 """
 
 import atexit
-import contextlib
 import functools
+import os
 import sys
 import threading
 import time
@@ -99,9 +99,19 @@ def event(method: Callable[..., None]) -> Callable[..., None]:
 def write(lines: str, kind: Kind) -> None:
     """Print and flush. Display does not flush, so a CI log would get the heartbeat only after the wait."""
     setting = COLOR_SETTINGS.get(kind)
-    display.display(lines, color=getattr(constants, setting) if setting else None)
-    with contextlib.suppress(BrokenPipeError):
+    try:
+        display.display(lines, color=getattr(constants, setting) if setting else None)
         sys.stdout.flush()
+    except BrokenPipeError:
+        discard_output()
+
+
+def discard_output() -> None:
+    """Let the run finish after the pipe's reader has exited. A failed write would hang Ansible, with the lock held."""
+    shared = [sys.stderr] if os.path.sameopenfile(sys.stdout.fileno(), sys.stderr.fileno()) else []
+    with open(os.devnull, "wb") as null:
+        for stream in (sys.stdout, *shared):
+            os.dup2(null.fileno(), stream.fileno())
 
 
 def task_title(task: Any) -> str:

@@ -263,3 +263,22 @@ def test_a_prompt_works_on_a_terminal(playbook: Playbook) -> None:
     os.close(ours)
     assert b"You said yes" in seen
     assert re.search(rb"\x1b\[[0-9;]+m *\d+:\d\d Finished", seen), "a terminal gets colors"
+
+
+@pytest.mark.slow
+def test_a_run_finishes_after_the_reader_of_its_output_has_exited(playbook: Playbook) -> None:
+    """Steps print through Display, as this action does. Ansible writes that in the thread that collects the results."""
+    (playbook.folder / "action_plugins").mkdir()
+    (playbook.folder / "action_plugins" / "prints.py").write_text(
+        "from ansible.plugins.action import ActionBase\n"
+        "class ActionModule(ActionBase):\n"
+        "    def run(self, tmp=None, task_vars=None):\n"
+        "        self._display.display('x' * 100_000)\n"
+        "        return {}\n"
+    )
+    plays = "- {name: Plan | Print, hosts: h1, tasks: [prints: {}, copy: {content: '', dest: finished}]}"
+    with playbook.start(plays) as process:
+        assert process.stdout
+        process.stdout.close()
+        assert process.wait(60) == 0
+    assert (playbook.folder / "finished").exists()
