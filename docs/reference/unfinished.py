@@ -87,7 +87,8 @@ def other_playbooks(operation: Operation) -> str:
         else:
             parts.append(f"Permits only {listed(operation.permits)}")
     if refused:
-        parts.append(f"Refuses {listed(refused)}")
+        condition = " while `roll_drained_tasks` are unfinished on a machine" if operation.refusing_stage else ""
+        parts.append(f"Refuses {listed(refused)}{condition}")
     if operation.permits_elsewhere:
         parts.append(f"Refuses {listed(operation.permits_elsewhere)} for that host")
     return ". ".join(parts) or "Permits all"

@@ -20,6 +20,8 @@ from .host import Host
 
 # The stage of a damaged record, or of one that a newer release has written.
 UNKNOWN = "unknown"
+# The stage of a started reboot or maintenance whose roll_drained_tasks may have stopped halfway.
+IN_TASKS = "tasks"
 END_DRILL = Shell("systemctl start quorum-kubeadm-drill")
 # These playbooks repair the cluster, or touch nothing that an operation changes.
 REPAIRS = (
@@ -39,6 +41,8 @@ REPAIRS = (
 )
 # repair_node would start the services that such an operation has stopped.
 STOPS_SERVICES = ("repair_node",)
+# These return a machine to service that any playbook has left out.
+ROLLING = ("rolling_restart", "upgrade", "upgrade_containerd", "upgrade_etcd", "migrate_cni")
 JOINS = ("site", "add_nodes", "replace_node", "scale_etcd")
 # Each of these finishes a host's marker, or has its own checks for a control plane that is half restarted.
 DURING_MARKER = (
@@ -78,6 +82,8 @@ class Operation:
     # With `permits`, every other playbook except REPAIRS is refused, including future ones. `refuses` takes precedence.
     permits: tuple[str, ...] | None = None
     refuses: tuple[str, ...] = ()
+    # If set, `refuses` applies only while a host is in this stage.
+    refusing_stage: str = ""
     # These playbooks are refused only if they act on the host that has the record.
     permits_elsewhere: tuple[str, ...] = ()
     # Whether add_nodes may set up a load balancer. The operation cannot finish without one.
@@ -199,6 +205,7 @@ RESTARTS = {
     "renew": _marker("renewal", "a certificate renewal", ("renew_certificates",), ("renew",)),
     "rotate_ca": _marker("ca-restart", "a restart for a CA rotation", ("rotate_ca",), ("rotate_ca",)),
 }
+TASKS_FINISHED = "you have finished or undone the tasks by hand"
 # The order decides between operations that refuse each other: one never refuses a playbook that resumes an earlier one.
 OPERATIONS = (
     RESTORE,
@@ -268,8 +275,11 @@ OPERATIONS = (
         paths.POWER_RECORD,
         ("reboot",),
         advice="Use the options of the interrupted run",
-        stages=("queued", "started", "requested"),
+        stages=("queued", "started", IN_TASKS, "requested"),
         kind="",
+        refuses=ROLLING,
+        refusing_stage=IN_TASKS,
+        stale_if=TASKS_FINISHED,
     ),
     Operation(
         "maintain",
@@ -278,15 +288,18 @@ OPERATIONS = (
         ("maintain",),
         options={"roll_drained_tasks": "FILE"},
         advice="Use the options of the interrupted run",
-        stages=("queued", "started"),
+        stages=("queued", "started", IN_TASKS),
         kind="maintain",
+        refuses=ROLLING,
+        refusing_stage=IN_TASKS,
+        stale_if=TASKS_FINISHED,
     ),
     Operation("shutdown", "the start after a shutdown", paths.POWER_RECORD, ("startup",), stages=("shutdown",)),
     Operation(
         "after-tasks",
         "a run of roll_after_tasks",
         paths.AFTER_TASKS_DUE,
-        ("rolling_restart", "upgrade", "upgrade_containerd", "upgrade_etcd", "migrate_cni", "reboot", "maintain"),
+        (*ROLLING, "reboot", "maintain"),
         advice="Use the playbook and the options of the interrupted run",
     ),
     Operation(
@@ -314,6 +327,8 @@ def _stage(text: str, path: str) -> str:
     if text.startswith(("{", "[")) and not record:
         return UNKNOWN
     stage = str(record.get("stage") or record.get("action") or "")
+    if stage == "started" and record.get("tasks"):
+        return IN_TASKS
     known = [name for operation in OPERATIONS if operation.path == path for name in operation.stages]
     return stage if not known or stage in known else UNKNOWN
 

@@ -35,8 +35,12 @@ class Unfinished:
     def resume_step(self) -> str:
         return self.operation.resume_step(next(iter(self.stages)))
 
+    @property
+    def refusing_hosts(self) -> list[str]:
+        return [host for host, stage in self.stages.items() if self.operation.refusing_stage in ("", stage)]
+
     def refuses(self, playbook: str, targets: Collection[str]) -> bool:
-        if self.operation.allows(playbook):
+        if self.operation.allows(playbook) or not self.refusing_hosts:
             return False
         return playbook not in self.operation.permits_elsewhere or any(host in targets for host in self.stages)
 
@@ -85,7 +89,7 @@ def require_permitted(
                 OR,
                 f". If {operation.stale_if}, the file is stale, and you can delete it",
             )
-            raise _refusal(playbook, f"{operation.path} on {names(list(entry.stages))}", entry.found, step)
+            raise _refusal(playbook, f"{operation.path} on {names(entry.refusing_hosts)}", entry.found, step)
 
 
 def config_map_refusal(playbook: str, operation: Operation, config_map: Mapping[str, Any]) -> RefusedError:

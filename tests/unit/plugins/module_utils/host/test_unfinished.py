@@ -113,6 +113,25 @@ def test_a_refusal_names_the_record_the_command_and_the_way_out() -> None:
         assert words in text
 
 
+@pytest.mark.parametrize("kind", ["", "maintain"])
+@pytest.mark.parametrize("playbook", operations.ROLLING)
+def test_no_playbook_returns_a_machine_whose_tasks_have_stopped_halfway(
+    tmp_path: Path, kind: str, playbook: str
+) -> None:
+    def facts(stage: str, tasks: str) -> dict[str, object]:
+        host = FakeHost(tmp_path)
+        host.write(power.PATH, json.dumps({"stage": stage, "tasks": tasks, "kind": kind}))
+        return {"kubernetes": {"unfinished": read_unfinished(host)}}
+
+    nodes = {"w1": facts(power.STARTED, ""), "w2": facts(power.QUEUED, "a")}
+    require_permitted(playbook, find_unfinished(nodes))
+    unfinished = find_unfinished({**nodes, "w3": facts(power.STARTED, "a")})
+    with pytest.raises(RefusedError, match=rf"power.json on w3\b.*quorum.kubeadm.{kind or 'reboot'} "):
+        require_permitted(playbook, unfinished)
+    for resuming in ("reboot", "maintain", "replace_node"):
+        require_permitted(resuming, unfinished)
+
+
 def test_a_marker_refuses_only_the_move_of_its_own_host() -> None:
     assert refusal("move_node", "static-pods", targets=("cp2",))
     assert not refusal("move_node", "static-pods", targets=("w1",))

@@ -103,7 +103,7 @@ def test_the_tasks_run_even_where_no_reboot_is_needed_yet() -> None:
 def test_an_unfinished_maintenance_is_not_reported_as_a_reboot(tmp_path: Path, kind: str, operation: str) -> None:
     host = FakeHost(tmp_path)
     host.write(record.PATH, json.dumps(recorded("started", kind=kind)["record"]))
-    assert read_unfinished(host) == {operation: "started"}
+    assert list(read_unfinished(host)) == [operation]
 
 
 @pytest.mark.parametrize(("tasks", "refused"), [("", set()), ("a", {"lb1"})])
