@@ -49,6 +49,11 @@ def body(block: str) -> str:
     return "".join(block.split("-----")[2].split())
 
 
+def certificate_bodies(text: str | None) -> set[str]:
+    """For comparing two bundles, regardless of their order and line lengths."""
+    return set(map(body, certificates(text)))
+
+
 def der(block: str) -> bytes:
     try:
         return base64.b64decode(body(block), validate=True)

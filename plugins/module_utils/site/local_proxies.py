@@ -33,20 +33,16 @@ class ProxyPlan:
         return f"Each node reaches the API servers through a local proxy at {endpoint}.{update}"
 
 
-def _certificates(text: str) -> set[str]:
-    return set(map(pem.body, pem.certificates(text)))
-
-
 def plan_proxies(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], ca_pem: str, live: Collection[str]) -> ProxyPlan:
     """ca_pem: "" if it is unknown. live: the control planes whose API server responds."""
     backends = {host.name: host_port(host.node_ip, inputs.bind_port) for host in inputs.members(CONTROL_PLANE)}
-    working, cas = {backends[name] for name in live}, _certificates(ca_pem)
+    working, cas = {backends[name] for name in live}, pem.certificate_bodies(ca_pem)
     outdated, cut_off = [], []
     for name, node in sorted(nodes.items()):
         if not (inputs.has_proxy(inputs.hosts[name]) and node.kubernetes.has_kubelet_conf):
             continue
         config = node.origin.haproxy
-        trusted = _certificates(config.ca_pem) if cas else cas
+        trusted = pem.certificate_bodies(config.ca_pem) if cas else cas
         listens = "haproxy" in node.origin.running and config.local_port == inputs.local_proxy_port
         if not listens or config.backends != backends or trusted != cas:
             outdated.append(name)

@@ -12,6 +12,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..common import pem
 from ..common.urls import host_port
 from .etcd_actions import JOIN as ETCD_JOIN
 from .etcd_actions import KEEP as ETCD_KEEP
@@ -103,7 +104,7 @@ class SiteSchedule:
             "eviction_guard": self._in(PREPARE).intersection(layout["control_planes"]),
             "etcd_configured": self._in(PREPARE) & self._in(f"etcd_{ETCD_KEEP}"),
             "new_cluster": present if first else set(),
-            "load_balancer": present.intersection(layout["load_balancers"]),
+            "load_balancer": {name for name in present & set(layout["load_balancers"]) if not self._is_serving(name)},
             **self._proxy_groups(),
             **self._endpoint_checks(first, joining),
             "restore": first if request.restores else set(),
@@ -114,6 +115,19 @@ class SiteSchedule:
             "defrag_timer": configured.intersection(request.with_defrag_timer),
             "monitored": monitored,
         }
+
+    def _is_serving(self, name: str) -> bool:
+        """Whether a load balancer is up to date. Its receipts cover all inputs but those that come from the cluster."""
+        plan = self._plan
+        if name not in plan["prepared"] or plan["second_endpoint"] or not plan["ca_pem"]:
+            return False
+        config = (self._nodes.get(name, {}).get("origin") or {}).get("haproxy") or {}
+        return pem.certificate_bodies(config.get("ca_pem")) == pem.certificate_bodies(plan["ca_pem"])
+
+    def receipts(self, name: str, inputs: str) -> dict[str, Any]:
+        """inputs: the host's digest. It does not cover a second endpoint, so a receipt for one must not have it."""
+        is_temporary = self._plan["second_endpoint"] and name in self._layout["load_balancers"]
+        return {"proven": self._nodes.get(name, {}).get("receipts") or {}, "inputs": "" if is_temporary else inputs}
 
     def _proxy_groups(self) -> dict[str, set[str]]:
         """The nodes whose proxy this run configures. On a load balancer, it is part of the same HAProxy."""

@@ -13,9 +13,12 @@ from typing import Any
 from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.own_ca_variables import NAMES as CA_VARIABLES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import NAMES as FIREWALL_VARIABLES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.vip import interface_for
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import capacity, kubespray
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.backup_encryption import wanted_by_site
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import LB
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -141,6 +144,14 @@ def _checked_settings(role_values: Variables) -> dict[str, Any]:
     }
 
 
+def _keepalived_facts(node: Variables, vip: str) -> list[Any]:
+    """The facts that keepalived.conf depends on. Preflight reports an invalid VIP."""
+    try:
+        return [interface_for(vip, node.get("addresses") or ()), node.get("keepalived_subsecond_checks")]
+    except KubeadmError:
+        return []
+
+
 def _digest(hosts: PlanHosts, name: str, shared_digest: str, check_seconds: int) -> str:
     # Preparing a host does not depend on the CAs, and their keys would leave it without a digest.
     role_values = {key: value for key, value in hosts.role_values[name].items() if key not in CA_VARIABLES}
@@ -154,6 +165,8 @@ def _digest(hosts: PlanHosts, name: str, shared_digest: str, check_seconds: int)
         "groups": hosts.inputs[name]["groups"],
         "os_family": system.get("family"),
     }
+    if LB in machine["groups"]:
+        machine["keepalived"] = _keepalived_facts(hosts.facts[name], str(role_values.get("kube_vip") or ""))
     # The interval of a proxy's health checks depends on the number of workers.
     if check_seconds > 1:
         machine["check_seconds"] = check_seconds

@@ -103,7 +103,7 @@ class Step(PlanAction):
         kubelet_defaults = joining_defaults(known, is_new=plan["state"] == NEW and not options["restores"])
 
         def inputs(name: str) -> dict[str, Any]:
-            receipts = {"proven": nodes.get(name, {}).get("receipts") or {}, "inputs": planned["inputs"].get(name, "")}
+            receipts = schedule.receipts(name, planned["inputs"].get(name, ""))
             found = {**schedule.inputs(name), "receipts": receipts, "kubelet_defaults": kubelet_defaults}
             if name in layout["control_planes"]:
                 found["schedulable"] = control_plane_schedulable(name, hostvars, task_vars["groups"])

@@ -124,6 +124,11 @@ def test_the_inputs_of_every_host_are_told_and_prove_a_prepared_one(tmp_path: Pa
     }
     _code, printed, again = play(world, tmp_path)
     assert again["plan"]["prepared"] == ["lb1"], printed
+    for address in world.nodes["lb1"]["addresses"]:
+        address["interface"] += "-renamed"
+    _code, printed, renamed = play(world, tmp_path)
+    assert renamed["plan"]["prepared"] == [], printed
+    world.nodes["lb1"]["addresses"] = existing().nodes["lb1"]["addresses"]
     world.hosts["lb1"]["kube_node_labels"] = {"rack": "r1"}
     _code, printed, other = play(world, tmp_path)
     assert other["plan"]["prepared"] == [], printed

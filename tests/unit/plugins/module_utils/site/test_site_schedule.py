@@ -72,6 +72,31 @@ def test_a_run_without_changes_leaves_workers_out() -> None:
     assert not found.needs_dry_run()
 
 
+def serving() -> World:
+    world = existing()
+    for name in ("lb1", "lb2"):
+        world.nodes[name]["origin"] = {"haproxy": {"ca_pem": world.ask().plan.ca_pem}}
+    return proven(world, *world.hosts)
+
+
+def test_a_load_balancer_is_configured_until_it_has_its_receipts_and_the_ca() -> None:
+    world = serving()
+    assert hosts_of(schedule(world), "load_balancer") == set()
+    del world.nodes["lb1"]["receipts"]["kube_lb"]
+    assert hosts_of(schedule(world, new=["w1"]), "load_balancer") == {"lb1"}
+    world.nodes["lb2"]["origin"]["haproxy"]["ca_pem"] += "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----"
+    assert hosts_of(schedule(world), "load_balancer") == {"lb1", "lb2"}
+
+
+def test_a_second_endpoint_is_configured_and_leaves_no_receipt_that_would_keep_it() -> None:
+    world = serving()
+    plan = {**world.ask().plan.as_dict(), "second_endpoint": {"vip": "10.0.0.101"}}
+    found = SiteSchedule(plan, {**layout(world), "monitors": []}, world.nodes, SiteRequest())
+    assert hosts_of(found, "load_balancer") == {"lb1", "lb2"}
+    assert [found.receipts(name, "same")["inputs"] for name in ("lb1", "cp1")] == ["", "same"]
+    assert schedule(world).receipts("lb1", "same")["inputs"] == "same"
+
+
 @pytest.mark.parametrize(("new", "configured"), [(None, {"cp1", "cp2"}), (["cp2"], {"cp2"}), (["w1"], set())])
 def test_timers_are_configured_where_the_inventory_sets_them(new: list[str] | None, configured: set[str]) -> None:
     found = schedule(existing(), new=new, with_backups=["cp1", "cp2"], with_renewal_timer=["cp1", "cp2"])
