@@ -208,9 +208,9 @@ class UpgradeCampaign:
     def blocked(self, workload: Workload) -> str:
         """Make a PodDisruptionBudget block a drain. The run must fail, name the budget and uncordon the node.
 
-        The budget is changed while the last control plane is being upgraded, because it takes a while to take effect.
+        The budget is changed right after the plan. It takes effect while the last control plane is being upgraded.
         """
-        order = self.once('"step": "static pods"', lambda: workload.start(IMAGE, budget=2))
+        order = self.once('"event": "started"', lambda: workload.start(IMAGE, budget=2))
         run = self.run("-e", "drain_seconds=10")
         order.set()
         save_output("upgrade-blocked", run)
