@@ -67,7 +67,8 @@ def test_one_call_tells_everything() -> None:
     assert [row["port"] for row in node["listening"]] == [port]
     assert node["kubernetes"]["api"]["https://127.0.0.1:1"]["status"] is None
     assert node["arp"]["answered"] is False
-    assert node["vrrp"] == []
+    # A running lab has its own VRRP routers.
+    assert [router for router in node["vrrp"] if "203.0.113.77" in router["vip"]] == []
     services = {"containerd", "kubelet", "haproxy", "keepalived", "etcd", "quorum-kubeadm-eviction-guard"}
     assert set(node["units"]) == services
     assert {"active", "enabled", "main_pid", "started_at"} == set(node["units"]["kubelet"])
