@@ -14,10 +14,12 @@
 - {text: backed up, from: secrets, row: "`backup_etcd`"}
 - {text: restored, from: lifecycle, row: "`restore_etcd`"}
 - {text: restored, from: restore}
+- {text: restored, from: released, row: "`restore_etcd`", version: &released 'kube_version=([\d.]+)'}
 - {text: certificates renewed, from: lifecycle, row: "`renew_certificates`"}
 - {text: certificates renewed, from: renewal}
 - {text: control plane replaced, from: lifecycle, row: "`replace_node`"}
 - {text: control plane replaced, from: losses}
+- {text: control plane replaced, from: released, row: "`replace_node`", version: *released}
 - {text: external etcd, from: external-etcd}
 - {text: external etcd, from: losses-external}
 - {text: external etcd, from: conformance, row: "3"}
