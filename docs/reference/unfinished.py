@@ -5,7 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS, REPAIRS, Operation
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import (
+    IN_TASKS,
+    OPERATIONS,
+    REPAIRS,
+    Operation,
+)
 
 from . import playbooks
 from .source import page, table
@@ -62,7 +67,8 @@ def changing_playbooks() -> set[str]:
 
 
 def record(operation: Operation) -> str:
-    stages = f" with {' or '.join(f'`{stage}`' for stage in operation.stages)}" if operation.stages else ""
+    stored = [f"`{stage}`" for stage in operation.stages if stage != IN_TASKS]
+    stages = f" with {' or '.join(stored)}" if stored else ""
     config_map = f", and the ConfigMap `kube-system/{operation.config_map}`" if operation.config_map else ""
     return f"`{operation.path}`{stages}{config_map}"
 
