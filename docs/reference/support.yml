@@ -12,9 +12,10 @@
 - {text: upgrade target, from: previews, version: '`upgrade` to (\S+)'}
 - {text: backed up, from: lifecycle, row: "`backup_etcd`"}
 - {text: backed up, from: secrets, row: "`backup_etcd`"}
+- {text: backed up, from: released, row: "`backup_etcd`", version: &released 'kube_version=([\d.]+)'}
 - {text: restored, from: lifecycle, row: "`restore_etcd`"}
 - {text: restored, from: restore}
-- {text: restored, from: released, row: "`restore_etcd`", version: &released 'kube_version=([\d.]+)'}
+- {text: restored, from: released, row: "`restore_etcd`", version: *released}
 - {text: certificates renewed, from: lifecycle, row: "`renew_certificates`"}
 - {text: certificates renewed, from: renewal}
 - {text: control plane replaced, from: lifecycle, row: "`replace_node`"}
