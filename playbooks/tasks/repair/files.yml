@@ -22,6 +22,7 @@
     step: "{{ 'copy_files' if __inputs.source else 'restore_files' }}"
     files: "{{ __inputs.files }}"
     secrets_b64: "{{ __repair_copies.results | map(attribute='content', default='') }}"
-    config: "{{ __kube_control_plane_init_documents if inventory_hostname in __cluster.control_planes else [] }}"
+    config: >-
+      {{ lookup('ansible.builtin.vars', '__kube_control_plane_init_documents') if inventory_hostname in __cluster.control_planes else [] }}
   vars:
     kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls if __cluster.external_etcd else [] }}"

@@ -22,7 +22,8 @@
     - name: verify | compare | Read the host's state
       quorum.kubeadm.host_profile_info:
         address: "{{ kube_node_address }}"
-        config: "{{ __kube_control_plane_init_documents if inventory_hostname == __scope.control_plane else [] }}"
+        config: >-
+          {{ lookup('ansible.builtin.vars', '__kube_control_plane_init_documents') if inventory_hostname == __scope.control_plane else [] }}
       register: __kube_verify_profile
       no_log: true
 
