@@ -42,11 +42,6 @@ def is_issued_by(chain: str, ca: str) -> bool:
     return any(key_identifiers(pem.der(block))[1] == own for block in pem.blocks(chain)[:1])
 
 
-def _wrapped(text: str) -> frozenset[str]:
-    """Extract a bundle's certificates without whitespace, because line lengths and comments may differ."""
-    return frozenset(map(pem.body, pem.certificates(text)))
-
-
 def _issuer_and_subject(encoded: str) -> tuple[bytes, bytes]:
     """Both are empty for a damaged certificate."""
     try:
@@ -67,7 +62,7 @@ def _public_key(encoded: str) -> bytes:
 
 def _signers(text: str) -> frozenset[bytes]:
     """The public keys of a bundle's certificates, except for those that are higher up in the chain of another one."""
-    names = {encoded: _issuer_and_subject(encoded) for encoded in _wrapped(text)}
+    names = {encoded: _issuer_and_subject(encoded) for encoded in pem.certificate_bodies(text)}
     parents = {issuer for issuer, subject in names.values() if issuer != subject}
     return frozenset(_public_key(encoded) for encoded, (_issuer, subject) in names.items() if subject not in parents)
 
@@ -89,7 +84,7 @@ def has_several_cas(text: str) -> bool:
 
 def has_intermediate(text: str) -> bool:
     """Whether a certificate in this bundle was issued by a CA with another name."""
-    return any(issuer != subject for issuer, subject in map(_issuer_and_subject, _wrapped(text)))
+    return any(issuer != subject for issuer, subject in map(_issuer_and_subject, pem.certificate_bodies(text)))
 
 
 def ca_hash(text: str) -> str:
