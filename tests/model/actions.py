@@ -123,6 +123,13 @@ class ReloadHaproxy(Action):
 
 
 @dataclass(frozen=True)
+class Elect(Action):
+    """The host's etcd member becomes the leader."""
+
+    host: str
+
+
+@dataclass(frozen=True)
 class Age(Action):
     """Let time pass."""
 

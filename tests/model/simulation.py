@@ -204,6 +204,8 @@ def _happen(before: World, action: Action) -> Outcome:
     elif isinstance(action, actions.ReloadHaproxy):
         machine = world.machines[action.host]
         machine.balancer = machine.balancer and replace(machine.balancer, drained=frozenset())
+    elif isinstance(action, actions.Elect):
+        world.leader = action.host
     elif isinstance(action, actions.Age):
         world.pass_time(action.days)
     else:

@@ -12,7 +12,7 @@ from lab.errors import LabError
 from tests.faults.simulation.soak_backups import Discarded, lost_writes
 from tests.faults.simulation.soak_rounds import Round, RunResult
 from tests.faults.simulation.soak_tracker import Facts, Tracker, facts_of
-from tests.model.actions import Action, Destroy, Play, PowerOff
+from tests.model.actions import Action, Destroy, Elect, Play, PowerOff
 from tests.model.observation import observe
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
@@ -32,6 +32,9 @@ class SimulatedCluster:
         outcome = self.scenario.do(play.stopped_at(steps[kill_after - 1]) if 0 < kill_after <= len(steps) else play)
         return RunResult(FAILED if outcome.status == REFUSED else outcome.status, outcome.next_steps)
 
+    def leader(self) -> str:
+        return self.scenario.world.leader
+
     def observe(self, is_expected: object) -> Facts:
         return facts_of(observe(self.scenario.world))
 
@@ -44,6 +47,15 @@ def test_a_killed_run_and_a_lost_machine_are_tracked_and_repaired() -> None:
     current.recover()
     assert (current.divergences, current.faults) == ([], 1)
     assert cluster.scenario.recovery() == []
+
+
+def test_the_model_follows_the_leader_that_the_cluster_has_elected() -> None:
+    cluster, events = SimulatedCluster(Scenario(Elect("cp1"))), []
+    current = Round(cluster, Tracker(), events.append)
+    current.operate(OPERATIONS["break-flags"])
+    assert cluster.scenario.world.store.nodes["cp2"].is_cordoned
+    assert current.divergences == []
+    assert Elect("cp1") in [event.action for event in events]
 
 
 @pytest.mark.parametrize(

@@ -43,8 +43,9 @@ from tests.model.simulation import FAILED, KILLED, PASSED, apply
 from tests.model.world import World
 
 RUN_SECONDS = 30 * 60
-# A Node becomes NotReady 50 seconds after its kubelet has stopped.
-SETTLE_SECONDS, POLL_SECONDS = 120, 5
+# After a long outage of its API server, a kubelet can need 130 seconds to report Ready again. It compares its status
+# with a cached Node, whose watch and then whose list each back off for up to a minute, and it does so every 10 seconds.
+SETTLE_SECONDS, POLL_SECONDS = 150, 5
 LOCK_SECONDS = 180
 WAIT_FOR_LOCK = Wait("that run has ended")
 RESTORES = ("restore_etcd", "recover_quorum", "restore_cluster")
@@ -166,6 +167,13 @@ class LabCluster:
         version = yaml.safe_load(stored["data"]["ClusterConfiguration"])["kubernetesVersion"] if stored else ""
         node_objects = (item for item in found["items"] if item["kind"] == "Node")
         return Observation(tuple(hosts), members, node_states(node_objects), version)
+
+    def leader(self) -> str:
+        hosts = list(parallel(self._host, self.hosts))
+        for name, (row,) in self._answers(hosts, "etcd", f"{ETCDCTL} --dial-timeout=2s endpoint status -w json"):
+            if row["Status"].get("leader") == row["Status"]["header"]["member_id"]:
+                return name
+        return ""
 
     def _is_busy(self) -> bool:
         """A module of a killed run continues on its host."""

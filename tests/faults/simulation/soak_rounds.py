@@ -15,7 +15,7 @@ from lab.errors import LabError
 from lab.shell import say
 from tests.faults.simulation.soak_tracker import Facts, Tracker
 from tests.model import recovery
-from tests.model.actions import Action, Destroy, Play, PowerOff, Set, Wipe
+from tests.model.actions import Action, Destroy, Elect, Play, PowerOff, Set, Wipe
 from tests.model.rules import OPERATIONS, VICTIMS
 from tests.model.simulation import FAILED, KILLED, PASSED, apply
 from tests.model.world import World
@@ -44,6 +44,9 @@ class Cluster(Protocol):
 
     def play(self, play: Play, world: World, kill_after: int) -> RunResult:
         """Run a playbook, and kill it after this many changes unless that is 0. `world` is the model before."""
+
+    def leader(self) -> str:
+        """The host of the etcd leader, or "" without quorum."""
 
     def observe(self, is_expected: Callable[[Facts], bool]) -> Facts:
         """Read the state. Components need time to react, so this waits a while for an expected one."""
@@ -95,7 +98,15 @@ class Round:
             self.story.append(f"{type(action).__name__}({', '.join(map(str, vars(action).values()))})")
             self._tell(action, RunResult(PASSED), compare=number == len(actions))
 
+    def _follow_leader(self) -> None:
+        """The model cannot predict an election, but the order of a rolling operation depends on it."""
+        leader = self.cluster.leader()
+        if leader and any(world.leader != leader for world in self.tracker.worlds):
+            self.tracker.advance(Elect(leader))
+            self.record(Event(Elect(leader)))
+
     def play(self, play: Play, kill_after: int = 0) -> RunResult:
+        self._follow_leader()
         before = self.tracker.world
         result = self.cluster.play(play, before, kill_after)
         options = ", ".join(f"{name}={value}" for name, value in play.options.items() if name != "confirm")
