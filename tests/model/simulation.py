@@ -185,18 +185,22 @@ def _edit_inventory(world: World, action: Action) -> None:
     world.inventory = Inventory(listed, {name: value for name, value in variables.items() if value is not None})
 
 
+def _power_on(before: World, world: World, name: str) -> None:
+    machine = world.machines[name]
+    if not (machine.is_on or machine.is_lost):
+        machine.power_on()
+        world.settle()
+        machine.recover_pods()
+        invariants.check_fences(invariants.stopped_fenced_members(before), world, "the boot service")
+
+
 def _happen(before: World, action: Action) -> Outcome:
     world = before.copy()
     if isinstance(action, (actions.PowerOff, actions.Destroy)):
         world.machines[action.host].power_off()
         world.machines[action.host].is_lost |= isinstance(action, actions.Destroy)
     elif isinstance(action, actions.PowerOn):
-        machine = world.machines[action.host]
-        if not (machine.is_on or machine.is_lost):
-            machine.power_on()
-            world.settle()
-            machine.recover_pods()
-            invariants.check_fences(invariants.stopped_fenced_members(before), world, "the boot service")
+        _power_on(before, world, action.host)
     elif isinstance(action, actions.Wipe):
         world.machines[action.host] = Machine(world, action.host)
     elif isinstance(action, actions.RepairApi):
