@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Turns blank machines into the cluster that site.yml makes, with nothing but ssh, tar and the official tools.
+# Turns fresh machines into the cluster that site.yml makes, with nothing but ssh, tar and the official tools.
 # It is the yardstick for site.yml: the same files, the same kubeadm commands, the same order, the same parallelism.
 #
 #   baseline.sh MACHINES KUBECONFIG

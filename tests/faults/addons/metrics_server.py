@@ -145,9 +145,9 @@ class MetricsServerCampaign:
     def steps(self) -> Iterator[StepResult]:
         yield from run_steps(
             (
-                ("its image and manifest are built, blank machines started", self.build),
+                ("its image and manifest are built, fresh machines started", self.build),
                 ("kubelets that nobody can verify: `site` refuses it", self.unverified),
-                ("`site` from blank machines, with metrics-server", self.install),
+                ("`site` from fresh machines, with metrics-server", self.install),
                 ("`site` again: nothing changes", self.again),
                 ("its two pods are on two workers", self.hosts),
                 ("`kubectl top nodes` has figures of every node", self.top),

@@ -151,7 +151,7 @@ class ExternalEtcdCampaign:
         self.site.cluster.recreate()
         yield from run_steps(
             (
-                ("`site` from blank machines, 3 members", self.begin),
+                ("`site` from fresh machines, 3 members", self.begin),
                 (
                     "`site` again: nothing changes, one call a machine",
                     lambda: self.converge("site.yml", 3, unchanged=True),
@@ -161,7 +161,7 @@ class ExternalEtcdCampaign:
                 ("`scale_etcd` to 4: refused, nothing changes", self.refuse_even),
                 ("`scale_etcd`: 5 become 3, the data is kept", self.shrink),
                 ("a machine killed for good, another one in its place", self.replace),
-                ("`site` from blank machines, 5 members", self.five),
+                ("`site` from fresh machines, 5 members", self.five),
                 ("`site` again: nothing changes", lambda: self.converge("site.yml", 5, unchanged=True)),
             )
         )
@@ -170,7 +170,7 @@ class ExternalEtcdCampaign:
         """Upgrade from the previous version: etcd first, then Kubernetes."""
         yield from run_steps(
             (
-                (f"`site` from blank machines with Kubernetes {KUBE_VERSION_BEFORE}, 3 members", self.older),
+                (f"`site` from fresh machines with Kubernetes {KUBE_VERSION_BEFORE}, 3 members", self.older),
                 (f"`upgrade_etcd`: {release(KUBE_VERSION).etcd} under the older Kubernetes", self.upgrade_etcd),
                 ("`site` with the older Kubernetes: nothing changes", self.between),
                 (f"`upgrade` to {KUBE_VERSION}: no outage, no write is lost", self.upgrade),

@@ -49,7 +49,7 @@ def steps(site: Site) -> Iterator[StepResult]:
 
     yield from run_steps(
         (
-            ("`site` from blank machines", lambda: play("site.yml")),
+            ("`site` from fresh machines", lambda: play("site.yml")),
             ("`site` again: nothing changes", lambda: play("site.yml", unchanged=True)),
             ("the machine with the VIP killed: another one answers", take_over),
             ("it is back: `verify`", lambda: play("playbooks/verify.yml")),

@@ -110,7 +110,7 @@ class ResetCampaign:
         self.site.cluster.recreate()
         yield from run_steps(
             (
-                ("`site` from blank machines", self.begin),
+                ("`site` from fresh machines", self.begin),
                 ("`reset` of a worker that the cluster has: refused", lambda: self.needed("w2")),
                 ("`reset` of a control plane that the cluster has: refused", lambda: self.needed("cp3")),
                 ("`reset` of all with a wrong word: refused", self.without_words),

@@ -100,7 +100,7 @@ class AlertCampaign:
             ("every query of rules and panels", self.queries),
             (f"nothing, for {IDLE_MINUTES} minutes", self.idle),
             (f"an upgrade from {KUBE_VERSION_BEFORE} to {KUBE_VERSION}", self.upgrade),
-            (f"{LOST} is lost, and replaced by a blank machine", self.replacement),
+            (f"{LOST} is lost, and replaced by a fresh machine", self.replacement),
             ("nothing keeps the clock right", self.clock),
             *((fault.name, partial(self.fault, fault)) for fault in FAULTS),
             ("the queries that had no samples, after all faults", self.late_queries),

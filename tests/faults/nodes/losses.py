@@ -165,7 +165,7 @@ class LossCampaign:
         self, workload: Workload, kind: str, lost: str, replacement: str = "", *, served: bool = True
     ) -> LossCase:
         """Lose a machine and replace it with a fresh one, under the same name or a new one."""
-        name = f"{kind} {lost} is lost, replaced by " + (replacement or "a blank machine of its name")
+        name = f"{kind} {lost} is lost, replaced by " + (replacement or "a fresh machine of its name")
         arguments = ["-e", f"nodes={lost}", *(["-e", f"replacement={replacement}"] if replacement else [])]
 
         def work() -> str:

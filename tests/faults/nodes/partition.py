@@ -88,7 +88,7 @@ class PartitionCampaign:
         remove, site = "playbooks/remove_node.yml", "site.yml"
         yield from run_steps(
             (
-                ("`site` from blank machines", self.begin),
+                ("`site` from fresh machines", self.begin),
                 (f"{ISOLATED} is cut off: the others serve", self.cut),
                 (f"`remove_node` of the worker through {ISOLATED}: refused",
                  lambda: self.through_alone("remove", remove, "-e", "nodes=w1")),

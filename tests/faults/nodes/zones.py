@@ -75,7 +75,7 @@ class ZoneCampaign:
     def steps(self) -> Iterator[StepResult]:
         self.site.cluster.recreate()
         yield from run_steps([
-            ("`site` from blank machines in three zones", self.build),
+            ("`site` from fresh machines in three zones", self.build),
             ("both examples run, spread evenly", self.apply),
             ("a client in each zone is served in its own zone", self.near),
             ("the budget lets one member of three go, and refuses the second", self.budget),

@@ -75,7 +75,7 @@ class QuorumLossCampaign:
         self.site.admin = SURVIVOR
         yield self.recovered(workload)
         for name in DESTROYED:
-            yield self.losses.case(workload, f"{name} is made anew", partial(self.join, name), limits=(4.0, 4.0))
+            yield self.losses.case(workload, f"{name} is replaced", partial(self.join, name), limits=(4.0, 4.0))
 
     def join(self, name: str) -> str:
         """Replace one control plane. After the last replacement, verify must report a complete cluster."""

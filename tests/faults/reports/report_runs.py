@@ -35,7 +35,7 @@ def worker(data: Run) -> list[str]:
         "",
         *source_line(data),
         "2 load balancers, 3 control planes, 2 workers. A Deployment of two replicas with a budget of one has a pod on "
-        "the worker, which is drained, removed and cleaned (`remove_node`); a blank machine takes its name and joins "
+        "the worker, which is drained, removed and cleaned (`remove_node`); a fresh machine takes its name and joins "
         "(`add_nodes`). Both end with `verify`, and are timed from the start of `ansible-playbook` to its end. "
         f"{wide}`controller` is the processor time of Ansible with all its processes.",
         "",

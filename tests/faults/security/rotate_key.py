@@ -168,7 +168,7 @@ class RotationCampaign:
     def steps(self) -> Iterator[RotationStep]:
         """Run the steps, stopping at the first failure."""
         works: list[Callable[[], RotationStep]] = [
-            lambda: self.step("`site` from blank machines, 300 Secrets", self.build),
+            lambda: self.step("`site` from fresh machines, 300 Secrets", self.build),
             lambda: self.step("`--check`: the plan, nothing changes", self.planned),
             self.watched,
         ]

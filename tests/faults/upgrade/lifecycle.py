@@ -75,11 +75,11 @@ class LifecycleCampaign:
         self.site.cluster.recreate()
         yield from run_steps(
             (
-                ("`site` from blank machines", lambda: problem_of(self.play("site", "site.yml"))),
+                ("`site` from fresh machines", lambda: problem_of(self.play("site", "site.yml"))),
                 ("`backup_etcd`", lambda: self.back_up(self.backup_etcd)),
                 ("`renew_certificates`: every port serves a new one", self.renew),
                 ("`restore_etcd`: the Secrets of the backup, and no later ones", self.restore),
-                ("`replace_node`: cp1 is lost, and a blank machine takes its place", self.replace),
+                ("`replace_node`: cp1 is lost, and a fresh machine takes its place", self.replace),
                 ("`site`: nothing changes", lambda: problem_of(self.play("end", "site.yml"), unchanged=True)),
             )
         )
