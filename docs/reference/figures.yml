@@ -12,7 +12,7 @@ Durations:
   intro: |-
     Times exclude downloads, and repeated runs show the median. The [baseline scripts](../bench/README.md#baselines) run the same
     commands without any checks. On two shared cores, Ansible's own CPU time adds to every duration, so the ratios to them depend on the CPU
-    and have no target. The comparisons with the last release alternate between both versions on one cluster.
+    and, except for a restore, have no target. The comparisons with the last release alternate between both versions on one cluster.
 
     Nodes take turns in an upgrade, so each adds its own overhead. `tests/unit/plays/test_roll_cost_plays.py` counts it with two load
     balancers. With a bundle, Ansible forks 12 times in a worker's turn, and 32 times in a control plane's, which makes 20 remote
@@ -63,8 +63,9 @@ Durations:
       target: "-"
     - text: "Restore a 100 MB snapshot, until the first successful write"
       from: [faults, restore]
-      pattern: 'the playbook took (\d+) s'
-      target: "90 s"
+      pattern: 'the playbook took (\d+) s, ([\d.]+) times'
+      show: "{0} s, {1} times the script"
+      target: "90 s, 1.5 times"
     - text: "A worker loses power, until its pod is ready on another node"
       headline: "A worker loses power, until its pod is ready on another node"
       from: [bench, failover]

@@ -148,7 +148,7 @@ def test_an_unfinished_upgrade_does_not_fail_another_playbook(
     assert f"expected v{NEW_VERSION}" in scenario.do(Play("verify")).message
 
 
-@pytest.mark.parametrize("operation", ["restore", "recover"])
+@pytest.mark.parametrize("operation", ["restore", "recover", "restore-cluster"])
 def test_a_restore_lifts_the_drain_of_an_interrupted_run(operation: str) -> None:
     world = Scenario(*UNFINISHED["renewal"], *_in_turn(operation)).world
     assert not any(machine.balancer.drained for machine in world.machines.values() if machine.balancer)

@@ -47,6 +47,9 @@ ETCDCTL = (
     f"--key={PKI}/healthcheck-client.key"
 )
 SAVE = f"mkdir -p -m 0700 /var/backups/etcd && rm -f {SNAPSHOT} && umask 077 && {ETCDCTL} snapshot save {SNAPSHOT}"
+HAPROXY = "echo '{}' | socat - UNIX-CONNECT:/run/haproxy/admin.sock"
+DRAIN = HAPROXY.format("set server kube_api/cp1 state drain; set server kube_api/cp3 state drain")
+DRAINED = HAPROXY.format("show servers state kube_api") + """ | awk '$2 == "kube_api" && $7 != 0 {print $4}'"""
 ARCHIVE = "tar -C / -cz etc/kubernetes/pki $(cd / && ls -d etc/kubernetes/encryption 2>/dev/null || true)"
 FLIP = """
 import sys
@@ -257,11 +260,17 @@ class RestoreCampaign:
         return row
 
     def from_nothing(self) -> RestoreResult:
-        """Replace all control planes with fresh machines, keeping only a snapshot and a PKI archive."""
+        """Replace all control planes with fresh machines, keeping only a snapshot and a PKI archive.
+
+        Interrupted runs have left two API servers drained in HAProxy, including the one that is restored first.
+        """
         work, pods, running = self.site.work, self.containers(), self.running()
         self.site.on("cp1", "sh", "-c", SAVE)
         for name, script in (("snapshot.db", f"cat {SNAPSHOT}"), ("pki.tar.gz", ARCHIVE)):
             self.site.save(work / name, "cp1", script)
+        self.site.on("lb1", "sh", "-c", DRAIN)
+        if (drained := self.drained()) != ["cp1", "cp3"]:
+            raise LabError(f"HAProxy has drained {drained} instead of cp1 and cp3")
         nodes.recreate(self.site.settings, list(PLANES))
         began = time.monotonic()
         words = f"confirm=lost-{','.join(PLANES)}"
@@ -273,8 +282,13 @@ class RestoreCampaign:
             problem = "the workload's pods were replaced"
         if not problem and (after := self.running()) != running:
             problem = f"processes of the workload were restarted: {running} became {after}"
-        name = "all control planes blank: restore_cluster.yml; the workers' pods survive"
+        if not problem and (drained := self.drained()):
+            problem = f"still drained in HAProxy: {drained}"
+        name = "all control planes lost, two of them drained: restore_cluster.yml; the workers' pods survive"
         return RestoreResult(name, problem, round(seconds, 1))
+
+    def drained(self) -> list[str]:
+        return self.site.on("lb1", "sh", "-c", DRAINED).split()
 
     def changed_settings(self) -> RestoreResult:
         """A control plane that joins after the restore must get a flag that is newer than the snapshot."""

@@ -159,7 +159,8 @@ def _join(run: Run, machine: Machine, *, control_plane: bool) -> None:
 def _join_control_plane(run: Run, machine: Machine) -> None:
     inputs = run.inputs[machine.name]
     seed = run.machine(inputs["seed"])
-    service.undo_drain(run, [machine.name, seed.name])
+    if inputs["ca_pem"]:
+        service.undo_drain(run, [machine.name, seed.name])
     if run.variables[ENCRYPTION]:
         store_encryption_settings(run)
     service.etcd_gate(
@@ -191,6 +192,7 @@ def _start_cluster(run: Run, restore: Callable[[Machine], None] | None) -> None:
         )
     _configure_proxies(run)
     for machine in run.play("kube_site_restore"):
+        service.undo_drain(run, run.layout.control_planes)
         if restore and run.inputs[machine.name]["restores_snapshot"]:
             restore(machine)
     for machine in run.play("kube_site_start"):

@@ -99,6 +99,20 @@ def test_stacked_etcd_is_restored_with_the_token_of_the_plan(tmp_path: Path) -> 
     ]
 
 
+def test_drains_of_the_lost_cluster_are_undone_before_the_first_control_plane_starts(tmp_path: Path) -> None:
+    plays = fresh(tmp_path, World(), PLANES)
+    plays.answers["kubeadm"] = {
+        "cp1": [{"ca_pem": PKI["pki/ca.crt"]}, {"failed": True, "msg": "the rehearsal stops here"}]
+    }
+    states = {"cp1": "drain", "cp2": "ready", "cp3": "drain"}
+    servers = {name: {"up": False, "admin": admin} for name, admin in states.items()}
+    plays.answers["lb_backend"] = {"*": {"backends_up": 0, "servers": servers}}
+    restore(plays, PKI)
+    assert "the rehearsal stops here" in plays.output, plays.output[-3000:]
+    enabled = [call.arguments["server"] for call in plays.of("lb_backend") if call.arguments["state"] == "ready"]
+    assert enabled == ["cp1", "cp1", "cp3", "cp3"]
+
+
 def test_same_command_finishes_the_restore_after_a_failed_join(tmp_path: Path) -> None:
     world = World()
     for name in ("cp1", "w1"):
