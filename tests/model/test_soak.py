@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger import AcknowledgedWrite
 from lab.errors import LabError
 from tests.faults.simulation.soak_backups import Discarded, lost_writes
-from tests.faults.simulation.soak_rounds import Round, RunResult
+from tests.faults.simulation.soak_rounds import Event, Round, RunResult
 from tests.faults.simulation.soak_tracker import Facts, Tracker, facts_of
 from tests.model.actions import Action, Destroy, Elect, Play, PowerOff
 from tests.model.observation import observe
@@ -50,7 +50,7 @@ def test_a_killed_run_and_a_lost_machine_are_tracked_and_repaired() -> None:
 
 
 def test_the_model_follows_the_leader_that_the_cluster_has_elected() -> None:
-    cluster, events = SimulatedCluster(Scenario(Elect("cp1"))), []
+    cluster, events = SimulatedCluster(Scenario(Elect("cp1"))), list[Event]()
     current = Round(cluster, Tracker(), events.append)
     current.operate(OPERATIONS["break-flags"])
     assert cluster.scenario.world.store.nodes["cp2"].is_cordoned
