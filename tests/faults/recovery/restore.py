@@ -49,7 +49,9 @@ ETCDCTL = (
 SAVE = f"mkdir -p -m 0700 /var/backups/etcd && rm -f {SNAPSHOT} && umask 077 && {ETCDCTL} snapshot save {SNAPSHOT}"
 HAPROXY = "echo '{}' | socat - UNIX-CONNECT:/run/haproxy/admin.sock"
 DRAIN = HAPROXY.format("set server kube_api/cp1 state drain; set server kube_api/cp3 state drain")
-DRAINED = HAPROXY.format("show servers state kube_api") + """ | awk '$2 == "kube_api" && $7 != 0 {print $4}'"""
+DRAINED = (
+    HAPROXY.format("show servers state kube_api") + """ 2>/dev/null | awk '$2 == "kube_api" && $7 != 0 {print $4}'"""
+)
 ARCHIVE = "tar -C / -cz etc/kubernetes/pki $(cd / && ls -d etc/kubernetes/encryption 2>/dev/null || true)"
 FLIP = """
 import sys

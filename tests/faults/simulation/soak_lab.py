@@ -27,7 +27,7 @@ from lab.shell import parallel, say, wait_for
 from tests import failed_runs
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site, first_errors
-from tests.faults.recovery.restore import ETCDCTL
+from tests.faults.recovery.restore import DRAINED, ETCDCTL
 from tests.faults.simulation.soak_backups import Backups
 from tests.faults.simulation.soak_rounds import RunResult
 from tests.faults.simulation.soak_tracker import Facts, facts_of
@@ -55,10 +55,6 @@ import glob, json
 print(json.dumps({{path: open(path).read() for pattern in {patterns} for path in glob.glob(pattern)}}))
 END"""
 PATHS = sorted({KUBELET_CONF, f"{STATIC_PODS}/*", *(operation.path for operation in OPERATIONS)})
-DRAINED = (
-    "echo 'show servers state kube_api' | socat - UNIX-CONNECT:/run/haproxy/admin.sock 2>/dev/null"
-    " | awk '$2 == \"kube_api\" && $7 != 0 {print $4}'"
-)
 
 
 class LabCluster:

@@ -43,6 +43,14 @@ def fresh(tmp_path: Path, world: World, members: tuple[str, ...]) -> Rehearsal:
     return made
 
 
+def stacked(tmp_path: Path) -> Rehearsal:
+    plays = fresh(tmp_path, World(), PLANES)
+    plays.answers["kubeadm"] = {
+        "cp1": [{"ca_pem": PKI["pki/ca.crt"]}, {"failed": True, "msg": "the rehearsal stops here"}]
+    }
+    return plays
+
+
 def restore(plays: Rehearsal, pki: Mapping[str, str], *more: str) -> int:
     files = f"snapshot={write_snapshot(plays.folder)} pki_archive={write_archive(plays.folder, pki)}"
     return plays.play("restore_cluster", "-e", files, "-e", f"confirm=lost-{','.join(PLANES)}", *more)
@@ -84,10 +92,7 @@ def test_check_mode_passes_without_copying_anything(plays: Rehearsal) -> None:
 
 
 def test_stacked_etcd_is_restored_with_the_token_of_the_plan(tmp_path: Path) -> None:
-    plays = fresh(tmp_path, World(), PLANES)
-    plays.answers["kubeadm"] = {
-        "cp1": [{"ca_pem": PKI["pki/ca.crt"]}, {"failed": True, "msg": "the rehearsal stops here"}]
-    }
+    plays = stacked(tmp_path)
     restore(plays, PKI)
     assert "the rehearsal stops here" in plays.output, plays.output[-3000:]
     (prepared,) = [call for call in plays.of("etcd_restore") if call.arguments["state"] == "prepared"]
@@ -100,10 +105,7 @@ def test_stacked_etcd_is_restored_with_the_token_of_the_plan(tmp_path: Path) -> 
 
 
 def test_drains_of_the_lost_cluster_are_undone_before_the_first_control_plane_starts(tmp_path: Path) -> None:
-    plays = fresh(tmp_path, World(), PLANES)
-    plays.answers["kubeadm"] = {
-        "cp1": [{"ca_pem": PKI["pki/ca.crt"]}, {"failed": True, "msg": "the rehearsal stops here"}]
-    }
+    plays = stacked(tmp_path)
     states = {"cp1": "drain", "cp2": "ready", "cp3": "drain"}
     servers = {name: {"up": False, "admin": admin} for name, admin in states.items()}
     plays.answers["lb_backend"] = {"*": {"backends_up": 0, "servers": servers}}
