@@ -81,11 +81,8 @@
     # The restored CA is the one that HAProxy has, so no reload has cleared them. kubeadm init needs the endpoint.
     - name: First control plane | Undo the lost cluster's drains in HAProxy
       ansible.builtin.include_tasks: ../tasks/service/undo_drain.yml
-      loop: "{{ __cluster.control_planes }}"
-      loop_control:
-        loop_var: __drained_server
       vars:
-        service_undo_server: "{{ __drained_server }}"
+        service_undo_servers: "{{ __cluster.control_planes }}"
 
     - name: First control plane | Restore the snapshot
       ansible.builtin.include_role:

@@ -70,11 +70,8 @@
     # HAProxy keeps a drain for a machine that returns under the same name, and through a restore. The join needs the endpoint.
     - name: Control planes | Undo earlier drains in HAProxy
       ansible.builtin.include_tasks: ../tasks/service/undo_drain.yml
-      loop: "{{ [inventory_hostname, __site.seed] }}"
-      loop_control:
-        loop_var: __drained_server
       vars:
-        service_undo_server: "{{ __drained_server }}"
+        service_undo_servers: "{{ [inventory_hostname, __site.seed] | unique }}"
       when: __site.ca_pem is truthy
 
     - name: Control planes | Join

@@ -117,9 +117,9 @@ def _missed_balancers(backends: Sequence[Result]) -> str:
 
 
 def _balancer_of(item: Result) -> str:
-    """The host of a loop item. The second loop runs over the results of the first."""
+    """The host of a loop item. The second loop runs over pairs of a result of the first and an API server."""
     value = item.get(item.get("ansible_loop_var", ""), "A load balancer")
-    return _balancer_of(value) if isinstance(value, Mapping) else str(value)
+    return value if isinstance(value, str) else _balancer_of(value[0])
 
 
 def report_abort(

@@ -112,7 +112,7 @@ def test_drains_of_the_lost_cluster_are_undone_before_the_first_control_plane_st
     restore(plays, PKI)
     assert "the rehearsal stops here" in plays.output, plays.output[-3000:]
     enabled = [call.arguments["server"] for call in plays.of("lb_backend") if call.arguments["state"] == "ready"]
-    assert enabled == ["cp1", "cp1", "cp3", "cp3"]
+    assert enabled == ["cp1", "cp3", "cp1", "cp3"]
 
 
 def test_same_command_finishes_the_restore_after_a_failed_join(tmp_path: Path) -> None:

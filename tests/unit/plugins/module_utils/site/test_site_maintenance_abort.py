@@ -93,7 +93,8 @@ def test_a_failed_step_is_reported(step: str, result: dict[str, Any]) -> None:
 
 def test_a_dead_load_balancer_does_not_keep_a_control_plane_out() -> None:
     query = {"ansible_loop_var": "balancer", "balancer": "lb2"}
-    loops = [{"results": [DONE, query | LOST]}, {"results": [{"ansible_loop_var": "item", "item": query, **FAILED}]}]
+    enabling = {"ansible_loop_var": "item", "item": [query, "cp1"]}
+    loops = [{"results": [DONE, query | LOST]}, {"results": [enabling | FAILED]}]
     report = reported(planned(backend=DONE), backends=loops)
     assert report.is_in_service
     assert ". lb2 may still drain it" in report.text
