@@ -219,7 +219,7 @@ def concurrent(settings: lab_settings.Settings, work: Path, args: argparse.Names
 def renewed(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Renew certificates."""
     site = Site(replace(settings, cpus=settings.cpus or renewal.CPUS), renewal.MACHINES, work)
-    yield from map(asdict, renewal.RenewalCampaign(site, args.points or ()).rows(reuse=args.reuse))
+    yield from map(asdict, renewal.RenewalCampaign(site, args.points or ()).rows())
 
 
 def alerted(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:

@@ -55,7 +55,7 @@ JOBS = (
     Job("recover-other", 20),
     # One round of the drills, and all five of the two that take a worker away.
     Job("drills", 32, (1, 2, 3, 4, 5, 9, 10, 14, 15, 19, 20, 24, 25)),
-    Job("renewal", 30, shares="drills"),
+    Job("renewal", 30),
     Job("debian-13", 25),
     Job("soak", 70, new_seed=True),
     # The installation, the API gaps and the upgrade.

@@ -28,7 +28,7 @@ from lab.shell import parallel
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, watched
 from tests.e2e.workload import Workload
-from tests.faults.support.cases import provide_machines, save_output, save_text, slug
+from tests.faults.support.cases import save_output, save_text, slug
 from tests.faults.support.killing import Point, kill_at
 from tests.lanes import KUBE_VERSION
 
@@ -74,9 +74,9 @@ class RenewalCampaign:
         self.only = only
         self.planes = [name for name in site.cluster.names if name.startswith("cp")]
 
-    def rows(self, *, reuse: bool = False) -> Iterator[RenewalResult]:
+    def rows(self) -> Iterator[RenewalResult]:
         """Run all cases in order on one cluster."""
-        provide_machines(self.site, reuse=reuse)
+        self.site.cluster.recreate()
         run = self.site.play("site.yml")
         if run.status:
             raise RuntimeError(f"site failed: {run.problem()}")
