@@ -162,7 +162,8 @@ def groups(lab: ProxyLab) -> dict[int, Steps]:
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     # A lab for monitors has the package repository.
     lab = ProxyLab(Site(replace(site.settings, routed=True, monitored=True), MACHINES, site.work), NAME)
-    return lab.rows(groups(lab), only)
+    # The faults are healed even if a gap was too long.
+    return lab.rows(groups(lab), only, continues_after=(3,))
 
 
 def section(data: report_rows.Run) -> list[str]:

@@ -38,15 +38,17 @@ class LoggedCampaign:
         with (LOGS / f"{self.campaign}.log").open("a", encoding="utf-8") as stream:
             stream.write(f"{line}\n")
 
-    def rows(self, groups: Mapping[int, Steps], only: Collection[int]) -> Iterator[NumberedStep]:
-        """Run the selected steps, stopping at the first failure."""
+    def rows(
+        self, groups: Mapping[int, Steps], only: Collection[int], continues_after: Collection[int] = ()
+    ) -> Iterator[NumberedStep]:
+        """Run the selected steps. A failure stops the run, unless its step is in `continues_after`."""
         for number in [number for number in numbered_steps.numbers(groups) if not only or number in only]:
             self.number = number
             (row,) = numbered_steps.run(self.site, groups, [number])
             verdict = f"FAILED: {row.problem} (see {self.log})" if row.problem else "passed"
             self.progress(f"{row.name}: {verdict} after {row.seconds:.0f} s. {row.note}")
             yield row
-            if row.problem:
+            if row.problem and number not in continues_after:
                 return
 
     def play(
