@@ -15,7 +15,7 @@ import yaml
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.proxy_update import missed_proxies
 from tests.e2e.support import Run
 from tests.faults.networking import local_proxies, local_proxies_move, proxy_lab
-from tests.faults.support import numbered_steps
+from tests.faults.support import logged_campaign, numbered_steps
 
 # From HAProxy 3.0, with fewer columns.
 SERVERS = """1
@@ -51,3 +51,13 @@ def test_the_warning_for_the_absent_worker_is_recognized(missed: str, *, is_repo
 @pytest.mark.parametrize("campaign", [local_proxies, local_proxies_move])
 def test_the_report_knows_every_step(campaign: Any) -> None:
     assert numbered_steps.numbers(campaign.groups(Mock())) == list(campaign.STEPS)
+
+
+@pytest.mark.parametrize(("continues_after", "ran"), [((), [1]), ((1,), [1, 2])])
+def test_only_the_named_steps_let_the_run_continue_after_a_failure(
+    continues_after: tuple[int, ...], ran: list[int], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.setattr(logged_campaign, "LOGS", tmp_path)
+    groups = {1: [("gap", lambda: "too long"), ("upgrade", lambda: "failed"), ("replacement", lambda: "")]}
+    rows = logged_campaign.LoggedCampaign(Mock(), "steps").rows(groups, (), continues_after)
+    assert [row.number for row in rows] == ran
