@@ -35,7 +35,7 @@ REJECTED = frozenset({401, 403})
 WITHOUT_ETCD = "it denies every request, because it has not been able to read its RBAC rules from etcd"
 TOKEN_TYPE = "bootstrap.kubernetes.io/token"  # noqa: S105 - a type name, not a secret
 PAGE_SIZE = "500"
-EXPIRED = 410
+UNAUTHORIZED, EXPIRED = 401, 410
 FIRST_PAUSE, LONGEST_PAUSE = 0.2, 2.0
 ARGUMENTS: dict[str, dict[str, Any]] = {
     "kubeconfig": {"type": "path", "required": True},
@@ -219,23 +219,33 @@ class KubeApi:
         return self.server_time or datetime.now(timezone.utc)
 
     def _try_endpoints(self, request: Request) -> Response | None:
-        """Try the endpoints in order. A transient error is returned only if no endpoint does better."""
+        """Try the endpoints in order. A transient error or a 401 is returned only if no endpoint does better.
+
+        A single API server rejects valid credentials if its clock or its CA file is wrong.
+        """
         self._failures = {}
         transient = None
+        rejections: list[tuple[str, Response]] = []
         for url in list(self._endpoints):
             try:
                 answer = self._send(url, request)
             except SendError as exc:
                 self._failures[url] = exc
                 continue
-            if answer.status not in TRANSIENT:
-                # Stick to this endpoint, so that a dead VIP costs one timeout per module, not one per request.
-                self._endpoints.remove(url)
-                self._endpoints.insert(0, url)
-                self.server_time = _date(answer.headers.get("date")) or self.server_time
-                return answer
-            transient = answer
-        return transient
+            if answer.status == UNAUTHORIZED:
+                rejections.append((url, answer))
+            elif answer.status in TRANSIENT:
+                transient = answer
+            else:
+                return self._stick_to(url, answer)
+        return self._stick_to(*rejections[0]) if rejections and not transient else transient
+
+    def _stick_to(self, url: str, answer: Response) -> Response:
+        """Try this endpoint first from now on, so that a dead VIP costs one timeout per module, not one per request."""
+        self._endpoints.remove(url)
+        self._endpoints.insert(0, url)
+        self.server_time = _date(answer.headers.get("date")) or self.server_time
+        return answer
 
     def _send(self, url: str, request: Request) -> Response:
         """An API server that has started without etcd denies the administrator too. It counts as down."""

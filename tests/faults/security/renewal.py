@@ -10,6 +10,7 @@ down.
 from __future__ import annotations
 
 import json
+import re
 import ssl
 import time
 from collections.abc import Callable, Collection, Iterator
@@ -38,6 +39,7 @@ IMAGE = release(KUBE_VERSION).test_image
 PLAYBOOK = "playbooks/renew_certificates.yml"
 UNIT = "quorum-kubeadm-certificates.service"
 DONE = "the new certificates are served"
+CA_REFUSAL = re.compile(r"(cp2: the CA ca expire[sd] on \S+) .*?rotate_ca")
 # Both the playbook and the timers consider a certificate due when it has this little time left.
 DUE = timedelta(days=20)
 PKI, KUBELET_PEM = "/etc/kubernetes/pki", "/var/lib/kubelet/pki/kubelet-client-current.pem"
@@ -237,12 +239,12 @@ class RenewalCampaign:
         self._write("cp2", f"{PKI}/ca.crt", self._ca_until(whole, ends))
         try:
             files, processes = self.files(), self.site.cluster.processes()
-            run = self.play("ca", "-e", "renew_all=true")
+            run = self.play(f"ca-{ends.days}-days", "-e", "renew_all=true")
             wrong = [] if run.status else ["the renewal was not refused"]
             wrong += ["files changed"] if self.files() != files else []
             wrong += ["processes were restarted"] if self.site.cluster.processes() != processes else []
-            said = [line.strip() for line in run.text.splitlines() if line.strip().startswith("cp2: the CA ca")]
-            return "; ".join(wrong + ([] if said else ["the run does not name the CA"])), said[0] if said else ""
+            said = CA_REFUSAL.search(" ".join(run.text.split()))
+            return "; ".join(wrong + ([] if said else ["the run does not name the CA"])), said[1] if said else ""
         finally:
             self._write("cp2", f"{PKI}/ca.crt", whole)
 

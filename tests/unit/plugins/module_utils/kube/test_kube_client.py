@@ -57,13 +57,32 @@ def test_when_the_one_that_answered_dies_the_others_are_asked_again() -> None:
     assert asked(api) == ["vip", "cp1", "cp1", "vip"]
 
 
-@pytest.mark.parametrize("status", [400, 401, 403, 404, 409, 422])
+@pytest.mark.parametrize("status", [400, 403, 404, 409, 422])
 def test_an_http_error_is_final_for_the_first_that_answers(status: int) -> None:
     api = scripted(vip=[says(status, {"message": "because"})], cp1=[says()])
     with pytest.raises(ApiError) as caught:
         api.get("/x")
     assert (caught.value.status, caught.value.found, caught.value.where) == (status, "because", VIP)
     assert asked(api) == ["vip"]
+
+
+def test_one_server_that_rejects_the_credentials_is_passed_over() -> None:
+    api = scripted(vip=[says(401)], cp1=[says(body={"first": True}), says()])
+    assert api.get("/x") == {"first": True}
+    api.get("/x")
+    assert asked(api) == ["vip", "cp1", "cp1"]
+
+
+def test_credentials_that_every_server_rejects_fail_at_once() -> None:
+    api = scripted(vip=[says(401)], cp1=[says(401)])
+    with pytest.raises(ApiError) as caught:
+        api.get("/x")
+    assert (caught.value.status, caught.value.where, api.clock.time) == (401, VIP, 0)
+
+
+def test_a_rejection_waits_for_a_server_that_is_starting() -> None:
+    api = scripted(vip=[says(401), says(401)], cp1=[says(503), says(body={"ready": True})])
+    assert api.get("/x") == {"ready": True}
 
 
 @pytest.mark.parametrize("status", [429, 500, 502, 503, 504])
