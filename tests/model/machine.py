@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
 from typing import TYPE_CHECKING, Any
@@ -300,6 +300,9 @@ class Machine(Files):
     def differences(self, component: str, manifest: str) -> list[str]:
         """The model's kubelet always runs the active manifest."""
         return []
+
+    def reset_backoff(self, components: Sequence[str]) -> None:
+        """The model's kubelet has no backoff."""
 
     def recent_log(self, component: str) -> str:
         return ""

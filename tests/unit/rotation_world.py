@@ -153,6 +153,9 @@ class Machine(Host):
     def differences(self, component, manifest):
         return []
 
+    def reset_backoff(self, components):
+        pass
+
     def recent_log(self, component):
         return ""
 

@@ -8,9 +8,11 @@ from __future__ import annotations
 import contextlib
 import glob
 import os
+import re
 import shutil
 import signal
 import tempfile
+from collections.abc import Sequence
 from typing import Any
 
 from ..common.http_client import probe
@@ -25,12 +27,14 @@ from .host import KubeadmHost
 from .patches import Patches, files_in
 from .run import find_document, format_documents, redact
 from .shutdown_delay import without_pending
-from .static_pods import API, COMPONENTS, SAVED_MANIFESTS
+from .static_pods import API, BACKOFF_CHECK_SECONDS, COMPONENTS, SAVED_MANIFESTS
 from .tolerations import with_inherited
 
 MANIFESTS = "/etc/kubernetes/manifests"
 SCRATCH_DIR = "/run/quorum-kubeadm"
 LOG_LINES = 20
+# The kubelet's message for a static pod that has crashed at least three times. The first delays are 10s and 20s.
+LONG_BACKOFF = re.compile(r"back-off (?![12]0s)\w+ restarting failed container=(\S+) pod=\1-\S+_kube-system\(")
 
 
 def health_error(url: str) -> str:
@@ -91,6 +95,13 @@ class StaticPodHost:
         if not self.is_running(component):
             return "it is not running"
         return health_error(health_url(component, manifest))
+
+    def reset_backoff(self, components: Sequence[str]) -> None:
+        since = f"--since=-{BACKOFF_CHECK_SECONDS + 5:.0f}s"
+        log = Host().run(["journalctl", "--no-pager", "-o", "cat", since, "-u", "kubelet"]).out
+        if set(LONG_BACKOFF.findall(log)) & set(components):
+            # A kubelet that the operator has stopped stays stopped.
+            Host().run(["systemctl", "try-restart", "kubelet.service"])
 
     def recent_log(self, component: str) -> str:
         logs = sorted(glob.glob(LOG_PATTERN.format(component=component)), key=os.path.getmtime)

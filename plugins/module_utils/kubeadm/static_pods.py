@@ -11,6 +11,7 @@ processes to exit, and then writes the new ones. With no old pod to replace, the
 from __future__ import annotations
 
 import itertools
+import math
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -32,6 +33,8 @@ SAVED_MANIFESTS = "/var/lib/quorum-kubeadm/manifests"
 POLL_SECONDS = 0.2
 # The kubelet gives a static pod 30 s to stop before it kills it. If it is still running later, we stop it ourselves.
 KUBELET_SECONDS, TERMINATE_SECONDS = 45.0, 10.0
+# This soon after a start, a long backoff can only come from earlier crashes.
+BACKOFF_CHECK_SECONDS = 10.0
 
 
 class RolledBackError(CommandError):
@@ -66,6 +69,9 @@ class StaticPodIo(Protocol):
 
     def differences(self, component: str, manifest: str) -> list[str]:
         """How the running container's image and flags differ from this manifest. Empty if none is running."""
+
+    def reset_backoff(self, components: Sequence[str]) -> None:
+        """Restart the kubelet if it is delaying the start of one of these components for long."""
 
     def recent_log(self, component: str) -> str:
         """The last lines of the component's and of the kubelet's log."""
@@ -163,13 +169,20 @@ class StaticPodRunner:
         self.wait_until_healthy(desired)
 
     def wait_until_healthy(self, desired: Mapping[str, str]) -> None:
-        """Raises CommandError with the logs of the components that are not healthy in time."""
+        """Raises CommandError with the logs of the components that are not healthy in time.
+
+        The kubelet's backoff lasts up to five minutes, and still applies when the same manifest returns.
+        """
+        backoff_check = self.clock() + BACKOFF_CHECK_SECONDS
         for _attempt in polling.attempts(self.timeout, POLL_SECONDS, polling.Clock(self.clock, self.sleep)):
             unhealthy = {
                 name: found for name, text in desired.items() if (found := self.pods.health_problem(name, text))
             }
             if not unhealthy:
                 return
+            if self.clock() >= backoff_check:
+                self.pods.reset_backoff(list(unhealthy))
+                backoff_check = math.inf
         raise CommandError(
             f"{', '.join(unhealthy)} did not become healthy within {self.timeout:.0f} s",
             where="/etc/kubernetes/manifests",

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_manifest import without_guard
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import COMPONENTS
@@ -35,6 +35,9 @@ class FakeStaticPods:
         # The components that the kubelet neither starts nor stops, and those that ignore SIGTERM.
         self.stuck: set[str] = set()
         self.frozen: set[str] = set()
+        # The components that it does not start until its backoff is reset, and the number of such requests.
+        self.backed_off: set[str] = set()
+        self.backoff_checks = 0
         # Second manifests of a pod, which the kubelet prefers once it starts the pod again.
         self.copies: dict[str, str] = {}
         # The manifests that kubeadm generates, and the arguments of each call.
@@ -95,6 +98,11 @@ class FakeStaticPods:
         running = self.running.get(component, manifest)
         return [] if without_guard(running) == without_guard(manifest) else [f"it runs {running}"]
 
+    def reset_backoff(self, components: Sequence[str]) -> None:
+        self.backoff_checks += 1
+        if self.backed_off & set(components):
+            self.backed_off.clear()
+
     def recent_log(self, component: str) -> str:
         return f"the log of {component}"
 
@@ -104,7 +112,7 @@ class FakeStaticPods:
 
     def _run_kubelet(self) -> None:
         for name in COMPONENTS:
-            if self.running.get(name) == self._preferred(name) or name in self.stuck:
+            if self.running.get(name) == self._preferred(name) or name in self.stuck | self.backed_off:
                 self.due.pop(name, None)
                 continue
             wait = self.ends_after if name not in self.files else self.starts_after

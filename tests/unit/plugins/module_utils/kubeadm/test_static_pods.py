@@ -119,6 +119,24 @@ def test_without_steps_only_health_is_checked() -> None:
     assert kubelet.log == ["forget"]
 
 
+def test_a_component_that_was_crashing_does_not_wait_for_its_backoff() -> None:
+    kubelet = FakeStaticPods(OLD)
+    del kubelet.running[API]
+    kubelet.backed_off = {API}
+    bring(kubelet, OLD, (API,))
+    assert kubelet.running == OLD
+
+
+def test_the_backoff_is_checked_once_and_only_if_a_start_is_slow() -> None:
+    kubelet = FakeStaticPods(OLD)
+    bring(kubelet, NEW)
+    assert kubelet.backoff_checks == 0
+    kubelet.ill = {OLD[API]}
+    with pytest.raises(RolledBackError):
+        bring(kubelet, OLD)
+    assert kubelet.backoff_checks == 1
+
+
 def test_unhealthy_components_are_rolled_back() -> None:
     kubelet = FakeStaticPods(OLD)
     kubelet.ill = {NEW[API]}
