@@ -214,8 +214,8 @@ class RenewalCampaign:
             self.site.on(name, "sh", "-c", f"echo '{document}' > /run/short.json")
             self.site.on(name, "kubeadm", "certs", "renew", "all", "--config", "/run/short.json")
             self.site.on(name, "rm", "/run/short.json")
-            # Without a new kubelet, the earlier cases' kills would delay the restart by minutes.
-            self.site.on(name, "sh", "-c", f"kill $(pidof {COMPONENTS}); systemctl restart kubelet")
+            # The backoff from earlier kills can last minutes. So can the shutdown of an API server without its etcd.
+            self.site.on(name, "sh", "-c", f"kill -KILL $(pidof {COMPONENTS}); systemctl restart kubelet")
             self._wait(partial(self.ready, name), f"{name} did not come back")
 
     def ready(self, name: str) -> bool:
