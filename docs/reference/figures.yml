@@ -114,6 +114,8 @@ API gaps:
 
     Two faults can time out two requests in a row, which makes a gap of 2.1 s. etcd needs one to two seconds to replace its leader, and
     loses the writes that arrive before it notices. A frozen control plane accepts connections until its health checks fail.
+    Whether the retry fails too is a matter of timing, so any run with these faults can take that long. If the next connection then
+    tries a dead machine first, it adds 0.4 s.
   figures:
     - {text: "A control plane with an etcd follower loses power", from: [bench, faults], row: "an etcd follower's"}
     - text: "The control plane with the etcd leader loses power"
@@ -146,11 +148,11 @@ API gaps:
       pattern: 'a follower freezes: gap ([\d.]+) s'
       target: "2 s"
     - text: "The same when the leader loses power"
-      headline: "API outage at a worker's local proxy (no VIP) when the etcd leader loses power"
       from: [faults, local-proxies]
       pattern: 'the leader loses power: gap ([\d.]+) s'
       target: "2 s"
     - text: "The same when the leader freezes"
+      headline: "API outage at a worker's local proxy (no VIP) when the etcd leader freezes"
       from: [faults, local-proxies]
       pattern: 'the leader freezes: gap ([\d.]+) s'
       target: "2 s"
