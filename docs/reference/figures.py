@@ -142,6 +142,6 @@ def headlines(readme: str) -> str:
     """The README with current figures between its two markers."""
     chosen = [figure for topic in topics().values() for figure in topic["figures"] if "headline" in figure]
     rows = [(one["headline"], headline_value(one)) for one in chosen]
-    processors = " and ".join(sorted({name for one in chosen for name in section_of(one).processors}))
+    processors = " or ".join(sorted({name for one in chosen for name in section_of(one).processors}))
     text = "\n".join(["", README_INTRO.format(processors), *table(("Measurement", "Result"), rows), ""])
     return README_PART.sub(lambda _match: text, readme)
