@@ -17,7 +17,7 @@ from ..host.lock import operation
 from ..host.operations import read_unfinished
 from ..host.stopped_pods import RESTART, read_stopped_pods
 from ..kubeadm.component_file_update import ComponentFileUpdate
-from ..kubeadm.static_pod_host import StaticPodHost
+from ..kubeadm.static_pod_host import StaticPodHost, restart_kubelet
 from ..kubeadm.static_pods import StaticPodRunner
 from ..kubeadm.static_pods_recovery import StaticPodRecovery
 
@@ -27,11 +27,6 @@ BOOT_SECONDS = 300.0
 def restore_files(host: Host, certificates: CertificateFiles | None = None) -> None:
     ComponentFileUpdate(host, None).restore()
     (certificates or CertificateFiles(host, ())).write_all(json.loads(host.read_text(SAVED_CERTIFICATES) or "{}"))
-
-
-def restart_kubelet(host: Host) -> None:
-    """A kubelet that the operator has stopped stays stopped."""
-    host.run(["systemctl", "try-restart", "kubelet.service"])
 
 
 def recover(

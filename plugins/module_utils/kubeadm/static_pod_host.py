@@ -37,6 +37,11 @@ LOG_LINES = 20
 LONG_BACKOFF = re.compile(r"back-off (?![12]0s)\w+ restarting failed container=(\S+) pod=\1-\S+_kube-system\(")
 
 
+def restart_kubelet(host: Host) -> None:
+    """A kubelet that the operator has stopped stays stopped."""
+    host.run(["systemctl", "try-restart", "kubelet.service"])
+
+
 def health_error(url: str) -> str:
     """Describe the failure, or return "" if the URL responds with status 200."""
     status, error = probe(url, API_TIMEOUT)
@@ -100,8 +105,7 @@ class StaticPodHost:
         since = f"--since=-{BACKOFF_CHECK_SECONDS + 5:.0f}s"
         log = Host().run(["journalctl", "--no-pager", "-o", "cat", since, "-u", "kubelet"]).out
         if set(LONG_BACKOFF.findall(log)) & set(components):
-            # A kubelet that the operator has stopped stays stopped.
-            Host().run(["systemctl", "try-restart", "kubelet.service"])
+            restart_kubelet(Host())
 
     def recent_log(self, component: str) -> str:
         logs = sorted(glob.glob(LOG_PATTERN.format(component=component)), key=os.path.getmtime)
