@@ -39,10 +39,10 @@ def missing_libraries(package: str) -> list[str]:
 
 
 @functools.cache
-def haproxy() -> tuple[str, ...]:
-    """Return the command that runs HAProxy."""
-    if found := shutil.which("haproxy"):
+def daemon(name: str) -> tuple[str, ...]:
+    """Return the command that runs the daemon of the package with the same name."""
+    if found := shutil.which(name):
         return (found,)
-    root = unpacked(["haproxy", *missing_libraries("haproxy")])
+    root = unpacked([name, *missing_libraries(name)])
     libraries = sorted({str(path.parent) for path in root.rglob("lib*.so.*")})
-    return ("env", f"LD_LIBRARY_PATH={':'.join(libraries)}", str(root / "usr" / "sbin" / "haproxy"))
+    return ("env", f"LD_LIBRARY_PATH={':'.join(libraries)}", str(root / "usr" / "sbin" / name))

@@ -6,28 +6,16 @@
 from __future__ import annotations
 
 import json
-import os
-import subprocess
-import sys
 from typing import Any
 
-import pytest
-
 from tests.integration.firewall_world import KUBELET, SSH
-from tests.integration.reset_world import UNSHARE
-from tests.integration.support import ROOT
+from tests.integration.isolated import needs_namespaces, run_isolated
 
-pytestmark = pytest.mark.skipif(
-    os.geteuid() != 0 or subprocess.run([*UNSHARE, "true"], capture_output=True, check=False).returncode != 0,
-    reason="a network and mounts of its own need root",
-)
+pytestmark = needs_namespaces
 
 
 def test_ports_are_opened_for_the_cluster_and_closed_again() -> None:
-    environment = {**os.environ, "PYTHONPATH": os.pathsep.join([str(ROOT), str(ROOT / ".build" / "collections")])}
-    argv = [*UNSHARE, sys.executable, "-m", "tests.integration.firewall_world"]
-    done = subprocess.run(argv, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=120, check=False)
-    assert done.returncode == 0, done.stderr[-3000:]
+    done = run_isolated("tests.integration.firewall_world")
     found: dict[str, Any] = json.loads(done.stdout)
     assert found["closed"] == [SSH]
     assert found["plan"]["findings"] == [], "nothing is left to the user"

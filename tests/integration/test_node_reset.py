@@ -6,15 +6,10 @@
 from __future__ import annotations
 
 import json
-import os
-import subprocess
-import sys
 from typing import Any
 
-import pytest
-
-from tests.integration.reset_world import OUR_NETNS, PODMAN_CHAIN, UNSHARE, VIP
-from tests.integration.support import ROOT
+from tests.integration.isolated import needs_namespaces, run_isolated
+from tests.integration.reset_world import OUR_NETNS, PODMAN_CHAIN, VIP
 
 OTHERS = ["lo", "cni00", "mycni0", "flannel.10", "cali-mine", "docker0"]
 OTHERS_FILES = {
@@ -31,18 +26,12 @@ OTHERS_FILES = {
 
 def inside(scenario: str) -> dict[str, Any]:
     """Run the scenario in private network, mount and PID namespaces, and return its findings."""
-    environment = {**os.environ, "PYTHONPATH": os.pathsep.join([str(ROOT), str(ROOT / ".build" / "collections")])}
-    argv = [*UNSHARE, sys.executable, "-m", "tests.integration.reset_world", scenario]
-    done = subprocess.run(argv, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=300, check=False)
-    assert done.returncode == 0, done.stderr[-3000:]
+    done = run_isolated("tests.integration.reset_world", scenario, seconds=300)
     found: dict[str, Any] = json.loads(done.stdout)
     return found
 
 
-pytestmark = pytest.mark.skipif(
-    os.geteuid() != 0 or subprocess.run([*UNSHARE, "true"], capture_output=True, check=False).returncode != 0,
-    reason="a network and mounts of its own need root",
-)
+pytestmark = needs_namespaces
 
 
 def test_everything_of_ours_goes_and_nothing_else() -> None:

@@ -25,7 +25,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.http_client 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.reachability import wait_for_proxy
 from tests.consistency.test_baseline import role_template
-from tests.debian_packages import haproxy
+from tests.debian_packages import daemon
 from tests.unit.plugins.module_utils.self_signed import self_signed
 
 ADDRESS = "127.0.0.1"
@@ -109,7 +109,7 @@ def api_server(address: str, port: int, certificate: Path) -> Iterator[ApiServer
 
 @contextlib.contextmanager
 def running_proxy(folder: Path, servers: int, check_seconds: int) -> Iterator[Proxy]:
-    command, certificate, api_port = haproxy(), self_signed(folder / "api.pem"), free_port()
+    command, certificate, api_port = daemon("haproxy"), self_signed(folder / "api.pem"), free_port()
     backends = {f"cp{number}": f"127.0.0.{number}" for number in range(1, servers + 1)}
     with contextlib.ExitStack() as stack:
         apis = [stack.enter_context(api_server(address, api_port, certificate)) for address in backends.values()]
