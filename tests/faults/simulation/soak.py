@@ -167,7 +167,7 @@ def section(data: report_rows.Run) -> list[str]:
         "## Random sequences on a real cluster",
         "",
         *source_line(data),
-        f"One cluster went through {sum(run['operations'] for run in runs)} playbook runs other than `verify` and "
+        f"The rounds had {sum(run['operations'] for run in runs)} playbook runs other than `verify` and "
         f"{sum(run['faults'] for run in runs)} faults. A round passes if the cluster has agreed with the model after "
         "each step, and the printed next steps have restored the cluster and its application.",
         "",
