@@ -14,13 +14,15 @@ from ansible.inventory.helpers import get_group_vars
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import record
+from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import balancer_files, proxy_host, record
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.plan import plan_adoption
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.patches import DIRECTORY, Patches
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from tests.unit import hand_built
+from tests.unit.plugins.module_utils.adoption import test_adopt_balancer as balancers
+from tests.unit.plugins.module_utils.adoption import test_adopt_proxies as proxies
 from tests.unit.plugins.module_utils.adoption.test_adopt_services import GuideWorker
 from tests.unit.plugins.module_utils.fake_host import FakeHost
 from tests.unit.released.samples import load
@@ -84,3 +86,21 @@ def test_a_kept_value_fills_a_patch_although_no_manifest_has_it(tmp_path: Path) 
     assert host.read_text(f"{DIRECTORY}/{name}") == '{"token": "example"}'
     with pytest.raises(InputError, match="kms:--token"):
         Patches(FakeHost(tmp_path / "fresh"), documents, {})
+
+
+@pytest.mark.parametrize("state", [balancer_files.MANAGED, balancer_files.ORIGINAL])
+def test_a_vip_takeover_is_finished_or_rolled_back(tmp_path: Path, state: str) -> None:
+    machine = balancers.Machine(tmp_path)
+    load("3bfb6a78/vip_takeover").copy_to(machine, "cp1")
+    assert balancer_files.read_state(machine) == balancer_files.BRIDGED
+    machine.reach(state)
+    assert (balancer_files.read_state(machine), machine.is_original()) == (state, state == balancer_files.ORIGINAL)
+
+
+def test_a_replaced_proxy_and_its_kubeconfig_are_restored(tmp_path: Path) -> None:
+    host = load("3bfb6a78/adopted_proxy").host(tmp_path, "cp1")
+    assert (proxy_host.adopted_endpoint(host), host.exists(proxies.HAPROXY_POD)) == (proxies.LOCAL, False)
+    proxy_host.restore_proxy(host)
+    proxy_host.restore_admins(host)
+    assert (host.read_text(proxies.HAPROXY), host.exists(proxies.HAPROXY_POD)) == (proxies.THEIRS, True)
+    assert proxies.FIRST in str(host.read_text("/etc/kubernetes/admin.conf"))

@@ -14,6 +14,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import Version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import FIELD_MANAGER
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.lease_extension import read_leases
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.addons import addon_findings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import last_drill
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.addons import check_addons
@@ -85,3 +86,9 @@ def test_a_drained_node_returns_only_once_its_recorded_pods_work() -> None:
     started = api.clock.time
     drains.call(api, "uncordoned")
     assert (drains.is_cordoned(api), api.clock.time) == (False, started)
+
+
+def test_the_time_limit_of_an_extended_lease_does_not_start_again() -> None:
+    lease = read_leases(FakeApi(load("3bfb6a78/extended_lease").objects))["w1"]
+    assert lease.renewed > lease.heartbeat
+    assert (lease.extended_since - lease.heartbeat).total_seconds() == 20

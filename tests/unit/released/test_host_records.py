@@ -16,6 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.rollback import parse_armed
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.host import EndpointHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host import package_transactions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_endpoint_change
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.stopped_pods import is_fenced
 from ansible_collections.quorum.kubeadm.plugins.module_utils.interrupted.static_pods import recover, restore_files
@@ -23,16 +24,20 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import comp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import StaticPodRunner
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.host_status import CONFIG_PATH, parse_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.move import host as move_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.os_release import debian_upgrade
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power import record as power_record
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.reboot_plan import plan_reboot
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.startup_plan import plan_startup
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile import host as restored_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.plan import RestoredNode, plan_reconcile
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import digest
 from tests.unit.doubles.api import FakeApi
 from tests.unit.doubles.static_pods import FakeStaticPods
 from tests.unit.plugins.module_utils.drills import test_drill_failure as drills
 from tests.unit.plugins.module_utils.endpoint import test_endpoint_plan as endpoints
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
+from tests.unit.plugins.module_utils.os_release import test_debian_upgrade as debian
+from tests.unit.plugins.module_utils.power import test_maintain_plan as maintain
 from tests.unit.plugins.module_utils.power import test_power_plan as power
 from tests.unit.released.samples import load
 
@@ -139,3 +144,28 @@ def test_a_drill_is_ended_from_its_record(tmp_path: Path) -> None:
 def test_the_configuration_of_the_host_metrics(tmp_path: Path) -> None:
     config = parse_config(load("bb5b03f8/host_metrics").host(tmp_path, "cp1").read_text(CONFIG_PATH))
     assert (config.roles, config.address, config.api_port) == (("control_plane", "etcd"), "192.0.2.11", 6443)
+
+
+@pytest.mark.parametrize(("edit", "order"), [("", "cp3 cp1 w1"), ("- ansible.builtin.ping:\n", "cp3 cp2 cp1 w1")])
+def test_maintain_skips_the_machine_that_has_run_the_same_tasks(tmp_path: Path, edit: str, order: str) -> None:
+    tasks = tmp_path / "firmware.yml"
+    tasks.write_text(load("3bfb6a78/maintain").text("controller", tasks.name) + edit)
+    request = maintain.request(digest([str(tasks)]), "cp1 cp2 cp3 w1", reboots=False)
+    assert power.rebooted(plan_reboot(powered_cluster("3bfb6a78/maintain", tmp_path, {}), request)) == order
+
+
+def test_a_debian_upgrade_is_checked_against_its_record(tmp_path: Path) -> None:
+    host = load("3bfb6a78/debian_upgrade").host(tmp_path, "w1")
+    debian.set_release(host, "13")
+    debian.set_unit(host, "inactive")
+    host.write(debian_upgrade.STATUS, "0\n")
+    assert debian.advance(host, starts=False) == {"changed": True, "removed": ["libssl3"]}
+
+
+def test_an_interrupted_package_transaction_is_finished_and_restores_the_hold(tmp_path: Path) -> None:
+    host = load("3bfb6a78/package_transaction").host(tmp_path, "w1")
+    host.programs |= {"env": ok(), "dpkg": ok(), "apt-mark": ok()}
+    assert package_transactions.read_finished_packages(host, ["haproxy"]) == {"haproxy": None}
+    package_transactions.PackageTransactions(host, "apt").recover()
+    assert package_transactions.read_finished_packages(host, ["haproxy"]) == {"haproxy": "3.0"}
+    assert "apt-mark hold kubelet" in host.commands()

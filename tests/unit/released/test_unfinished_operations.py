@@ -36,6 +36,8 @@ CASES = (
     ("b23d1f26/adoption", "w1", "adoption", "kubeadm.adopt", "site"),
     ("b23d1f26/leak", "cp1", "leak", "rotate_mode=leak", "add_nodes"),
     ("b23d1f26/restore", "cp1", "restore", "kubeadm.reconcile", "site"),
+    ("3bfb6a78/maintain", "cp3", "maintain", "kubeadm.maintain", "upgrade"),
+    ("3bfb6a78/vip_takeover", "cp1", "vip-takeover", "adopt_vip=true", "site"),
 )
 
 
