@@ -254,6 +254,7 @@
       quorum.kubeadm.kubeconfig:
         dest: "{{ kube_kubeconfig }}"
         servers: "{{ __cluster.client_servers }}"
+        new_endpoint: true
       run_once: true
       no_log: true
 

@@ -193,6 +193,9 @@
         tasks_from: start_static_pods
         rolespec_validate: false
 
+    - name: Control planes | Point the controller's kubeconfig at a running control plane
+      ansible.builtin.import_tasks: tasks/cluster/update_contexts.yml
+
     - name: Control planes | Undo an interrupted run's drain in HAProxy
       ansible.builtin.import_tasks: tasks/service/undo_drain.yml
 

@@ -75,6 +75,9 @@
     - name: Service | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
+    - name: Service | Point the controller's kubeconfig at a running control plane
+      ansible.builtin.import_tasks: tasks/cluster/update_contexts.yml
+
     - name: Service | Remove the shutdown's cordon
       quorum.kubeadm.kube_drain:
         kubeconfig: "{{ __kube_api_kubeconfig }}"

@@ -1,5 +1,5 @@
 ---
-# Internal: the first plays of every playbook. Validates the options and derives the cluster's layout. Changes nothing.
+# Internal: the first plays of every playbook. Validates the options and derives the cluster's layout. Changes no host.
 #   start_playbook        the playbook whose argument specification applies
 #   __groups_optional     the inventory may list the nodes without groups
 #   version_required_by   the name of a playbook that needs an explicit kube_version

@@ -6,8 +6,6 @@
 from __future__ import annotations
 
 import base64
-import functools
-import hashlib
 import os
 from collections.abc import Collection, Mapping
 from datetime import datetime, timedelta, timezone
@@ -15,27 +13,33 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, SetVariable
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import same_ca
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import api_for, open_api
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import HttpsTransport, tls_context
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import KubeConfig, load
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load, load_yaml
 from ansible_collections.quorum.kubeadm.plugins.modules.kubeconfig import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.pasteable import PasteableAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.controller_paths import write_obstacle
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import (
-    content_of,
+    StoredKubeconfig,
+    archive_path,
     for_controller,
+    has_comments,
     parse_admin,
+    private_content,
     read_replaceable,
     refreshed,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import (
     ClientServers,
-    IsDown,
-    for_clients,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.kubeconfig_failover import (
+    announce,
+    health_check,
+    move_notice,
+    update_contexts,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.private_files import ignore_in_git, write_private
 
@@ -45,20 +49,9 @@ ADMINISTRATORS_ONLY = "/apis/rbac.authorization.k8s.io/v1/clusterroles/cluster-a
 AS_ON_THE_HOST = ClientServers()
 
 
-def current(path: str) -> bytes | None:
-    """The file's content; None when it does not exist or others may read it."""
-    try:
-        if os.stat(path).st_mode & 0o077:
-            return None
-        with open(path, "rb") as handle:
-            return handle.read()
-    except FileNotFoundError:
-        return None
-
-
 def is_proven(path: str, ca_pem: str, endpoints: list[str]) -> bool:
     """Whether the file is private, belongs to this cluster, grants admin access and is not about to expire."""
-    if current(path) is None or not ca_pem or not endpoints:
+    if private_content(path) is None or not ca_pem or not endpoints:
         return False
     from cryptography import x509  # noqa: PLC0415 - ansible-test imports plugins where it is not installed
 
@@ -75,67 +68,41 @@ def is_proven(path: str, ca_pem: str, endpoints: list[str]) -> bool:
         return False
 
 
-def is_ready(config: KubeConfig, url: str) -> bool:
-    try:
-        transport = HttpsTransport(tls_context(config), config.tls_server_name)
-        return api_for(config, [url], transport, timeout=0, dry_run=True).raw("GET", "/readyz").status == 200
-    except KubeadmError:
-        return False
-
-
-def health_check(config: KubeConfig, reachable: Collection[str]) -> IsDown:
-    """A server that the controller cannot reach is assumed to be healthy."""
-    return functools.cache(lambda url: url in reachable and not is_ready(config, url))
-
-
-def update_contexts(dest: str, servers: ClientServers, endpoints: Collection[str], *, effects: bool) -> dict[str, Any]:
-    """Make the contexts follow the control planes. Leaves any file alone that is not this cluster's admin.conf."""
-    if not servers.local_proxy or current(dest) is None:
-        return {"changed": False}
-    try:
-        config = load(dest)
-        stored = read_replaceable(dest, config.ca_pem, servers.urls)
-    except KubeadmError:
-        return {"changed": False}
-    is_down = health_check(config, endpoints)
-    if not (stored and stored.is_administrators) or (
-        not stored.points_to(servers.urls) and all(map(is_down, endpoints))
-    ):
-        return {"changed": False}
-    content = content_of(dest, stored, for_clients(stored.tree, servers, is_down))
-    if content == current(dest):
-        return {"changed": False}
-    if obstacle := write_obstacle(os.path.dirname(os.path.realpath(dest))):
-        return {"changed": False, "warnings": [f"The contexts in {dest} were not updated, because {obstacle}"]}
-    if effects:
-        write_private(dest, content)
-    return {"changed": dest != run_kubeconfig.path()}
-
-
 def store(
-    dest: str, admin: bytes, servers: ClientServers = AS_ON_THE_HOST, endpoints: Collection[str] = (), *, effects: bool
+    dest: str,
+    admin: bytes,
+    servers: ClientServers = AS_ON_THE_HOST,
+    endpoints: Collection[str] = (),
+    *,
+    new_endpoint: bool = False,
+    effects: bool,
 ) -> dict[str, Any]:
     """Write the control plane's kubeconfig to dest without losing anything that dest already holds."""
     source = parse_admin(admin)
-    is_down = health_check(source, endpoints)
+    health = health_check(source, endpoints)
     # Every cluster with local proxies has the same server in admin.conf, so that identifies none of them.
     stored = read_replaceable(dest, source.ca_pem, servers.urls if servers.replace(source.server) else [source.server])
+    if not (stored and stored.holds(source.ca_pem)):
+        content = for_controller(admin, servers, health)
+        return _replace(dest, content, stored, "was for an earlier cluster at this endpoint", effects=effects)
+    if not stored.is_user_of(source):
+        return {"changed": False, "warnings": [f"{dest} was not updated: its current context has another user"]}
+    content = refreshed(stored, admin, servers, health, new_endpoint=new_endpoint)
+    lost = stored if content != stored.content and has_comments(stored.content) else None
+    notice = move_notice(dest, stored.tree, load_yaml(clean(content)), servers, effects=effects)
+    result = _replace(dest, content, lost, "had comments, which the update drops", effects=effects)
+    return result | ({"notice": notice} if notice else {})
+
+
+def _replace(dest: str, content: bytes, old: StoredKubeconfig | None, reason: str, *, effects: bool) -> dict[str, Any]:
+    """old: the previous file, if it must be archived for this reason."""
     files: dict[str, bytes] = {}
     result: dict[str, Any] = {}
-    if stored and stored.holds(source.ca_pem):
-        if not stored.is_user_of(source):
-            return {"changed": False, "warnings": [f"{dest} was not updated: its current context has another user"]}
-        content = refreshed(dest, stored, admin, servers, is_down)
-    else:
-        content = for_controller(admin, servers, is_down)
-    if stored and not stored.holds(source.ca_pem):
-        old = Path(dest).read_bytes()
-        result["archived"] = f"{dest}.{hashlib.sha256(old).hexdigest()[:8]}.old"
-        result["warnings"] = [
-            f"{dest} was for an earlier cluster at this endpoint. It is saved as {result['archived']}"
-        ]
-        files[result["archived"]] = old
-    if current(dest) != content:
+    if old:
+        result["archived"] = archive_path(dest, old.content)
+        result["warnings"] = [f"{dest} {reason}. It is saved as {result['archived']}"]
+        files[result["archived"]] = old.content
+    if private_content(dest) != content:
         files[dest] = content
     written = _write(files, effects=effects)
     warnings = [*result.get("warnings", ()), *written.pop("warnings", ())]
@@ -148,7 +115,7 @@ def _write(files: Mapping[str, bytes], *, effects: bool) -> dict[str, Any]:
     for path, content in files.items() if effects else ():
         is_same = Path(path).is_file() and Path(path).read_bytes() == content
         write_private(path, content)
-        is_private = current(path) is not None
+        is_private = private_content(path) is not None
         result["changed"] |= is_private or not is_same
         if not is_private:
             step = NextStep(
@@ -177,7 +144,11 @@ class ActionModule(PasteableAction):
         dest, effects = os.path.expanduser(arguments["dest"]), not self._task.check_mode
         try:
             if validated["contexts_only"]:
-                ignored, outcome = False, update_contexts(dest, *_servers(validated), effects=effects)
+                stopping = validated["stopping"]
+                ignored, outcome = (
+                    False,
+                    update_contexts(dest, *_servers(validated), stopping=stopping, effects=effects),
+                )
             else:
                 ignored = ignore_in_git(dest, effects=effects)
                 outcome = self._copy(arguments.get("src", "/etc/kubernetes/admin.conf"), dest, validated, task_vars)
@@ -187,8 +158,7 @@ class ActionModule(PasteableAction):
             return result | self._failure(error)
         except KubeadmError as exc:
             return result | self._failure(exc)
-        for text in outcome.pop("warnings", []):
-            self.messages.warning(text)
+        announce(self.messages, outcome)
         return result | outcome | {"changed": outcome["changed"] or ignored, "path": dest}
 
     def _copy(
@@ -200,8 +170,9 @@ class ActionModule(PasteableAction):
             outcome = update_contexts(dest, servers, endpoints, effects=effects)
         else:
             admin = self._read(src, task_vars)
-            is_temporary = dest == run_kubeconfig.path()
-            outcome = {"changed": False} if is_temporary else store(dest, admin, servers, endpoints, effects=effects)
+            outcome = {"changed": False}
+            if dest != run_kubeconfig.path():
+                outcome = store(dest, admin, servers, endpoints, new_endpoint=options["new_endpoint"], effects=effects)
         if effects:
             run_kubeconfig.follow(dest, admin)
         return outcome

@@ -6,9 +6,7 @@
 from __future__ import annotations
 
 import getpass
-import hashlib
 import os
-import re
 import secrets
 import shlex
 import socket
@@ -40,6 +38,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.access.request impo
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.controller_api import ControllerApiAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.controller_paths import write_obstacle
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import archive_path, has_comments
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import ClientServers, name_for
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.private_files import ignore_in_git, write_private
 
@@ -88,8 +87,8 @@ def read_file(path: str, admin: str) -> str:
 def write_file(path: str, old: str, new: str, say: Say) -> None:
     try:
         ignore_in_git(path, effects=True)
-        if re.search(r"(^|\s)#", old):
-            archived = f"{path}.{hashlib.sha256(old.encode()).hexdigest()[:8]}.old"
+        if has_comments(old.encode()):
+            archived = archive_path(path, old.encode())
             write_private(archived, old.encode())
             say(f"Merging drops comments, so the previous file is saved as {archived}.")
         write_private(path, new.encode())

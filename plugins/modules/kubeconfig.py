@@ -44,6 +44,7 @@ options:
       - The servers for clients, which replace the one in O(src) if the nodes use local proxies.
       - The usual context then points at the endpoint, or else at a control plane. That one changes only if it is gone,
         or if it is among O(endpoints) and not ready. Each control plane also gets a context, C(CONTEXT/NAME).
+      - A server that the user has set in O(dest) is kept.
     type: dict
     version_added: 0.4.0
     suboptions:
@@ -64,6 +65,17 @@ options:
     type: bool
     default: false
     version_added: 0.4.0
+  stopping:
+    description: With O(contexts_only), the control planes whose API server is about to stop. They count as down.
+    type: list
+    elements: str
+    default: []
+    version_added: 0.6.0
+  new_endpoint:
+    description: Whether the cluster's endpoint has changed, so that an unknown server in O(dest) is the previous one.
+    type: bool
+    default: false
+    version_added: 0.6.0
 extends_documentation_fragment:
   - quorum.kubeadm.attributes
   - quorum.kubeadm.attributes.controller
@@ -89,8 +101,8 @@ path:
   returned: success
   type: str
 archived:
-  description: Where the kubeconfig of an earlier cluster at the same endpoint was saved.
-  returned: when O(dest) held such a cluster
+  description: Where the kubeconfig of an earlier cluster at the same endpoint, or one with comments, was saved.
+  returned: when O(dest) was such a file
   type: str
 """
 
@@ -110,6 +122,8 @@ SPEC = {
         },
     },
     "contexts_only": {"type": "bool", "default": False},
+    "stopping": {"type": "list", "elements": "str", "default": []},
+    "new_endpoint": {"type": "bool", "default": False},
 }
 
 

@@ -18,6 +18,7 @@
       kubeconfig: >-
         {{ omit if version_required_by is defined or version_snapshot is defined or version_unused is defined
            else kube_kubeconfig | default(omit) }}
+      user_kubeconfig: "{{ kube_kubeconfig | default(omit) if start_playbook is defined else omit }}"
   register: __cluster
   run_once: true
 

@@ -22,6 +22,7 @@
           - drain # before HAProxy, so that the API server stays in service if a PodDisruptionBudget blocks it
           - after_drain # the operation's
           - safety_checks # again: a drain can take an hour, during which another machine may have failed
+          - release_kubeconfig
           - drain_api_server
           - release_etcd
           - release_vip

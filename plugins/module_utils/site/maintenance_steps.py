@@ -20,6 +20,7 @@ class Circumstances:
 
     is_leaving: bool = False
     has_external_etcd: bool = False
+    has_local_proxies: bool = False
     has_monitors: bool = False
     has_addon_gates: bool = False
     keeps_silence: bool = False
@@ -58,6 +59,7 @@ def select_leave_steps(maintenance: Maintenance, run: Circumstances) -> list[str
             "drain": maintenance.drains,
             "after_drain": "after_drain" in run.hooks,
             "safety_checks": maintenance.has_checks and takes_time,
+            "release_kubeconfig": maintenance.other_control_planes and run.has_local_proxies,
             "drain_api_server": maintenance.drain_on,
             "release_etcd": maintenance.moves_leader,
             "release_vip": maintenance.vip_peers,

@@ -35,3 +35,9 @@ def record_directory(inventory_dir: str, name: str, ansible_home: str, cluster: 
     if inventory_dir and not write_obstacle(os.path.join(inventory_dir, name)):
         return os.path.join(inventory_dir, name)
     return os.path.join(os.path.expanduser(ansible_home), "quorum-kubeadm", "records", cluster, name.lstrip("."))
+
+
+def shown_path(file: str) -> str:
+    """Relative if the file is below the current directory."""
+    path = Path(os.path.abspath(file))
+    return str(path.relative_to(Path.cwd()) if path.is_relative_to(Path.cwd()) else path)

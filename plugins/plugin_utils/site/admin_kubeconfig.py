@@ -7,9 +7,11 @@ from __future__ import annotations
 
 import base64
 import copy
+import hashlib
 import os
+import re
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
@@ -24,7 +26,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Kubea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import KubeConfig, load, load_yaml, parse
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.controller_paths import write_obstacle
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import client_servers
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import ClientServers, IsDown, Tree
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import ClientServers, Health, Tree
 
 # Hidden, because Ansible would read a visible file next to the inventory as part of it.
 DIRECTORY = ".kube"
@@ -41,6 +43,7 @@ class StoredKubeconfig:
 
     current: KubeConfig
     tree: dict[str, Any]
+    content: bytes = field(repr=False)
 
     @property
     def has_other_entries(self) -> bool:
@@ -62,6 +65,16 @@ class StoredKubeconfig:
 
     def holds(self, ca_pem: str) -> bool:
         return bool(ca_pem) and x509.same_ca(self.current.ca_pem, ca_pem)
+
+
+def has_comments(content: bytes) -> bool:
+    """Rewriting a file drops its comments."""
+    return re.search(r"(^|\s)#", clean(content)) is not None
+
+
+def archive_path(path: str, content: bytes) -> str:
+    """Where a file's previous content is saved."""
+    return f"{path}.{hashlib.sha256(content).hexdigest()[:8]}.old"
 
 
 def host_of(endpoint: str) -> str:
@@ -110,10 +123,11 @@ def read_replaceable(path: str, ca_pem: str, endpoints: Collection[str]) -> Stor
     A file for this endpoint with another CA is accepted if it holds nothing else: the cluster has been rebuilt.
     """
     try:
-        text = clean(Path(path).read_bytes(), path) if os.path.exists(path) else ""
+        content = Path(path).read_bytes() if os.path.exists(path) else b""
+        text = clean(content, path)
         if not text.strip():
             return None
-        stored = StoredKubeconfig(load(path), load_yaml(text))
+        stored = StoredKubeconfig(load(path), load_yaml(text), content)
     except (KubeadmError, OSError) as exc:
         reason = exc.what if isinstance(exc, KubeadmError) else exc.strerror
         raise _refusal(path, f"it is not a kubeconfig that this collection can use ({reason})") from None
@@ -126,14 +140,24 @@ def read_replaceable(path: str, ca_pem: str, endpoints: Collection[str]) -> Stor
     return stored
 
 
-def for_controller(admin: bytes, servers: ClientServers, is_down: IsDown) -> bytes:
+def private_content(path: str) -> bytes | None:
+    """The file's content; None when it does not exist or others may read it."""
+    try:
+        return None if os.stat(path).st_mode & 0o077 else Path(path).read_bytes()
+    except FileNotFoundError:
+        return None
+
+
+def for_controller(admin: bytes, servers: ClientServers, health: Health) -> bytes:
     """A control plane's kubeconfig with servers that the controller can use."""
     if not servers.replace(parse_admin(admin).server):
         return admin
-    return _dump(client_servers.for_clients(load_yaml(admin.decode()), servers, is_down))
+    return _dump(client_servers.for_clients(load_yaml(admin.decode()), servers, health, new_endpoint=True))
 
 
-def refreshed(path: str, stored: StoredKubeconfig, admin: bytes, servers: ClientServers, is_down: IsDown) -> bytes:
+def refreshed(
+    stored: StoredKubeconfig, admin: bytes, servers: ClientServers, health: Health, *, new_endpoint: bool
+) -> bytes:
     """This cluster's file with the credentials from the control plane. Whatever the user has added is kept."""
     source = parse_admin(admin)
     tree, wanted = copy.deepcopy(stored.tree), load_yaml(admin.decode())
@@ -141,15 +165,15 @@ def refreshed(path: str, stored: StoredKubeconfig, admin: bytes, servers: Client
     for key, pem in zip(CREDENTIALS, (source.client_cert_pem, source.client_key_pem)):
         _update(_usual(tree, "user"), key, pem)
     if servers.replace(source.server):
-        tree = client_servers.for_clients(tree, servers, is_down)
+        tree = client_servers.for_clients(tree, servers, health, new_endpoint=new_endpoint)
     else:
         tree = client_servers.with_servers(tree, source.server, {})
-    return admin if tree == wanted else content_of(path, stored, tree)
+    return admin if tree == wanted else content_of(stored, tree)
 
 
-def content_of(path: str, stored: StoredKubeconfig, tree: Tree) -> bytes:
+def content_of(stored: StoredKubeconfig, tree: Tree) -> bytes:
     """An unchanged file keeps its comments and its formatting."""
-    return Path(path).read_bytes() if tree == stored.tree else _dump(tree)
+    return stored.content if tree == stored.tree else _dump(tree)
 
 
 def _dump(tree: Tree) -> bytes:

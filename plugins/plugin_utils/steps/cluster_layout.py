@@ -4,7 +4,7 @@
 """Derive the cluster's layout from the inventory, once for all hosts.
 
 Returns the role of each host, and the URLs of the API servers and of etcd. Runs on the controller and connects to
-nothing, unless `kubeconfig` is set. Use it with `run_once`.
+nothing, unless a kubeconfig is given. Use it with `run_once`.
 
 Options:
     vip: The VIP of the Kubernetes API.
@@ -20,6 +20,7 @@ Options:
     version: The value of `kube_version` in the play, which may be the default of a role.
     version_is_explicit: Whether the user has set `version`, even if it equals the default.
     kubeconfig: A kubeconfig on the controller, to ask the API servers for their version if the user has set none.
+    user_kubeconfig: The user's kubeconfig. With local proxies, it gets another control plane if its own is down.
 
 Results:
     layout: The layout, with hosts in inventory order. Each field is also returned at the top level.
@@ -93,6 +94,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_result
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.timeout_factor import TimeoutsAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import ClientServers
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.kubeconfig_failover import announce, fail_over
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.mistakes import Mistakes
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.served_version import served_version
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.spellings import converters, respelled
@@ -111,6 +114,7 @@ SPEC: dict[str, Any] = {
     "version": {"type": "str", "default": ""},
     "version_is_explicit": {"type": "bool", "default": False},
     "kubeconfig": {"type": "path", "default": ""},
+    "user_kubeconfig": {"type": "path", "default": ""},
 }
 # These would take a forgotten kube_vip for a cluster without one. site and its importers report it in preflight.
 NEED_ENDPOINT = (
@@ -222,6 +226,9 @@ class Step(PlanAction, TimeoutsAction):
         undetected = hosts_without_address(layout, hostvars, options["playbook"]) if options["detects"] else []
         if undetected:
             without_version = []
+        elif options["user_kubeconfig"]:
+            servers, effects = ClientServers(**layout["client_servers"]), not self._task.check_mode
+            announce(self.messages, fail_over(options["user_kubeconfig"], servers, effects=effects))
         if without_version and not version and options["kubeconfig"]:
             version = self._served_version(options["kubeconfig"], layout["control_plane_urls"])
         addresses = templated_hosts(groups, hostvars, undetected)

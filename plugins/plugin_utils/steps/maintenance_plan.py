@@ -79,6 +79,7 @@ class Step(PlanAction):
         run = maintenance_steps.Circumstances(
             is_leaving=host in layout.leaving,
             has_external_etcd=layout.external_etcd,
+            has_local_proxies=bool(layout.local_proxy_url),
             has_monitors=bool(layout.monitors),
             has_addon_gates=options["gated"] and bool(result_of(task_vars, [ADDON_GATES]).get("gated")),
             keeps_silence=options["keeps_silence"],

@@ -17,7 +17,6 @@ from __future__ import annotations
 import os
 import shutil
 from collections.abc import Mapping
-from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_list
@@ -31,13 +30,14 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.closing_messag
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.ssh_login import SshLogin
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.controller_paths import shown_path
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import read_replaceable
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import (
     ClientServers,
+    current_server,
     listed_control_planes,
     name_for,
-    server_of,
     usual_context,
 )
 
@@ -69,12 +69,9 @@ def login_of(connection: Any) -> SshLogin | None:
     )
 
 
-def shown_path(kubeconfig: str) -> str:
-    """Relative if the file is below the current directory, and empty if it is deleted with the run."""
-    path = Path(os.path.abspath(kubeconfig))
-    if kubeconfig == run_kubeconfig.path():
-        return ""
-    return str(path.relative_to(Path.cwd()) if path.is_relative_to(Path.cwd()) else path)
+def saved_path(kubeconfig: str) -> str:
+    """Empty if the file is deleted with the run."""
+    return "" if kubeconfig == run_kubeconfig.path() else shown_path(kubeconfig)
 
 
 def other_contexts(kubeconfig: str, servers: ClientServers) -> list[str]:
@@ -87,7 +84,7 @@ def other_contexts(kubeconfig: str, servers: ClientServers) -> list[str]:
         return []
     if stored is None:
         return []
-    usual, in_use = usual_context(stored.tree), server_of(stored.tree, stored.tree["current-context"])
+    usual, in_use = usual_context(stored.tree), current_server(stored.tree)
     listed = listed_control_planes(stored.tree, usual)
     return sorted(name_for(usual, name) for name, url in listed.items() if url != in_use)
 
@@ -103,7 +100,7 @@ class Step(PlanAction):
         access = Access(
             control_plane=self.messages.host,
             login=login_of(self._connection),
-            kubeconfig=shown_path(kubeconfig),
+            kubeconfig=saved_path(kubeconfig),
             has_kubectl=shutil.which("kubectl") is not None,
             is_direct=options["api_via"] == "localhost",
             other_contexts=other_contexts(kubeconfig, ClientServers(**layout["client_servers"])),

@@ -171,6 +171,9 @@ class Maintenance:
         self.hooks["after_drain"]()
         self.run.wait()
 
+    def release_kubeconfig(self) -> None:
+        """The model has no kubeconfig on the controller."""
+
     def drain_api_server(self) -> None:
         for balancer in self.plan["drain_on"]:
             with self.registered("backend"):

@@ -46,6 +46,8 @@ def test_proxies_and_the_api_server_leave_before_the_member(tmp_path: Path) -> N
         "kube_node_absent cp3",
     ]
     assert backends(plays, "w1") == [["cp1", "cp2"]]
+    released = next(call for call in plays.calls if call.module in ("kubeconfig", "static_pods_hold"))
+    assert (released.module, released.arguments["stopping"]) == ("kubeconfig", ["cp3"])
     assert [call.module for call in plays.calls if call.host == "w2"] == ["node_info"]
     assert list(plays.of("kubeconfig")[-1].arguments["servers"]["control_planes"]) == ["cp1", "cp2"]
     assert reports(plays, "w2"), plays.output

@@ -40,12 +40,12 @@ def test_a_failed_write_leaves_the_old_file_and_no_other(tmp_path: Path, monkeyp
 
 def test_a_file_that_others_may_read_is_written_again(tmp_path: Path) -> None:
     target = tmp_path / "admin.conf"
-    assert subject.current(str(target)) is None
+    assert subject.private_content(str(target)) is None
     target.write_bytes(b"x")
     target.chmod(0o644)
-    assert subject.current(str(target)) is None
+    assert subject.private_content(str(target)) is None
     target.chmod(0o600)
-    assert subject.current(str(target)) == b"x"
+    assert subject.private_content(str(target)) == b"x"
 
 
 def written(path: Path, days: int) -> str:

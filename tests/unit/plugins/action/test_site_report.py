@@ -12,7 +12,6 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.action import kubeconfig
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.closing_message import (
     Access,
     full_message,
@@ -21,8 +20,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.closing_messag
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.ssh_login import SshLogin
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_report import other_contexts, shown_path
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import kubeconfig_failover, run_kubeconfig
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_report import other_contexts, saved_path
 from tests.unit.plan_play import play_plan
 from tests.unit.plugins.action.test_kubeconfig_contexts import ADMIN, Controller, servers
 
@@ -116,13 +115,13 @@ def test_both_messages_have_the_command_that_works(changed: dict[str, Any], comm
 
 def test_the_path_is_short_and_never_a_temporary_one(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    assert shown_path(str(tmp_path / "cluster/.kube/config")) == "cluster/.kube/config"
-    assert shown_path("/srv/config") == "/srv/config"
-    assert shown_path(run_kubeconfig.path()) == ""
+    assert saved_path(str(tmp_path / "cluster/.kube/config")) == "cluster/.kube/config"
+    assert saved_path("/srv/config") == "/srv/config"
+    assert saved_path(run_kubeconfig.path()) == ""
 
 
 def test_contexts_are_offered_only_if_nothing_fails_over(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(kubeconfig, "is_ready", lambda _config, _server: True)
+    monkeypatch.setattr(kubeconfig_failover, "is_ready", lambda _config, _server: True)
     controller, path = Controller(tmp_path / "config"), str(tmp_path / "config")
     assert other_contexts(path, servers()) == []
     controller.store(ADMIN, servers())

@@ -1,0 +1,9 @@
+---
+- name: service | release_kubeconfig | Point the controller's kubeconfig at another control plane
+  quorum.kubeadm.kubeconfig:
+    dest: "{{ kube_kubeconfig }}"
+    servers: "{{ __cluster.client_servers }}"
+    endpoints: "{{ __cluster.api_urls if kube_api_via == 'localhost' else [] }}"
+    contexts_only: true
+    stopping: ["{{ inventory_hostname }}"]
+  no_log: true

@@ -1,0 +1,213 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""With local proxies, keeps the administrator's kubeconfig on the controller pointed at a healthy control plane."""
+
+from __future__ import annotations
+
+import functools
+import os
+import shlex
+import threading
+import time
+from collections.abc import Collection
+from typing import Any
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Playbook
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import api_for
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import HttpsTransport, tls_context
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import KubeConfig, load
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.pasteable import RunContext
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.controller_paths import (
+    shown_path,
+    write_obstacle,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import client_servers, run_kubeconfig
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import (
+    StoredKubeconfig,
+    content_of,
+    has_comments,
+    private_content,
+    read_replaceable,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import (
+    ClientServers,
+    Health,
+    Tree,
+    current_server,
+)
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.private_files import write_private
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.reachability import LISTENING, reaches_any
+
+# For all servers together. Misjudging a slow one does no harm, because kubectl only moves to one that has answered.
+PROBE_SECONDS = 2.0
+# Behind a jump host, every run waits this long.
+CONNECT_SECONDS = 0.5
+
+
+def is_ready(config: KubeConfig, url: str) -> bool:
+    try:
+        transport = HttpsTransport(tls_context(config), config.tls_server_name)
+        return api_for(config, [url], transport, timeout=0, dry_run=True).raw("GET", "/readyz").status == 200
+    except KubeadmError:
+        return False
+
+
+def health_check(config: KubeConfig, reachable: Collection[str]) -> Health:
+    """Probes these servers in parallel, once it is first used. Any other server is assumed to be healthy."""
+    ready: dict[str, bool] = {}
+
+    def probe(url: str) -> None:
+        ready[url] = is_ready(config, url)
+
+    @functools.cache
+    def start() -> tuple[dict[str, threading.Thread], float]:
+        # Daemon threads, so that nothing waits for a server whose answer is not needed.
+        threads = {url: threading.Thread(target=probe, args=(url,), daemon=True) for url in reachable}
+        for thread in threads.values():
+            thread.start()
+        return threads, time.monotonic() + PROBE_SECONDS
+
+    @functools.cache
+    def is_down(url: str) -> bool:
+        if url not in reachable:
+            return False
+        threads, deadline = start()
+        threads[url].join(deadline - time.monotonic())
+        return not ready.get(url)
+
+    return Health(is_down, lambda url: is_down(url) and not reaches_any([url], PROBE_SECONDS))
+
+
+def update_contexts(
+    dest: str, servers: ClientServers, endpoints: Collection[str], *, stopping: Collection[str] = (), effects: bool
+) -> dict[str, Any]:
+    """Make the contexts follow the control planes. stopping: those whose API server is about to stop.
+
+    Returns `changed`, and any `warnings` and `notice` to print.
+    """
+    stored = _read(dest, servers)
+    if stored is None:
+        return {"changed": False}
+    health = health_check(stored.current, endpoints)
+    if not stored.points_to(servers.urls) and all(map(health.is_down, endpoints)):
+        return {"changed": False}
+    stopped = client_servers.urls_of(stored.tree, servers, stopping)
+    return _apply(dest, stored, servers, health.without(stopped), stopped, effects=effects)
+
+
+def fail_over(dest: str, servers: ClientServers, *, effects: bool) -> dict[str, Any]:
+    """As update_contexts, but only if the file's server is down while another one is ready.
+
+    Playbooks start with this, when the inventory may describe control planes or an endpoint that do not exist yet.
+    """
+    stored = _read(dest, servers)
+    if stored is None or not reaches_any(servers.control_planes.values(), CONNECT_SECONDS, LISTENING):
+        return {"changed": False}
+    usual = client_servers.server_of(stored.tree, client_servers.usual_context(stored.tree))
+    health = health_check(stored.current, {current_server(stored.tree), usual, *servers.urls})
+    if not health.is_down(current_server(stored.tree)) or all(map(health.is_down, servers.control_planes.values())):
+        return {"changed": False}
+    return _apply(dest, stored, servers, health, (), effects=effects)
+
+
+def _read(dest: str, servers: ClientServers) -> StoredKubeconfig | None:
+    """None unless the cluster has local proxies, and the file is a private copy of an admin.conf."""
+    try:
+        if not (servers.local_proxy and servers.control_planes) or private_content(dest) is None:
+            return None
+        stored = read_replaceable(dest, load(dest).ca_pem, servers.urls)
+    except (KubeadmError, OSError):
+        return None
+    return stored if stored and stored.is_administrators else None
+
+
+def _apply(
+    dest: str,
+    stored: StoredKubeconfig,
+    servers: ClientServers,
+    health: Health,
+    stopped: Collection[str],
+    *,
+    effects: bool,
+) -> dict[str, Any]:
+    tree = stored.tree if has_comments(stored.content) else client_servers.for_clients(stored.tree, servers, health)
+    if tree != stored.tree and (obstacle := _write(dest, content_of(stored, tree), effects=effects)):
+        return {"changed": False, "warnings": [f"The contexts in {dest} were not updated, because {obstacle}"]}
+    if dest == run_kubeconfig.path():
+        return {"changed": False}
+    return {
+        "changed": tree != stored.tree,
+        "notice": move_notice(dest, stored.tree, tree, servers, stopped, effects=effects),
+        "warnings": _still_down(dest, tree, servers, health, stopped),
+    }
+
+
+def announce(messages: RunContext, outcome: dict[str, Any]) -> None:
+    """Print the outcome's notice and warnings, and remove them from it."""
+    if notice := outcome.pop("notice", ""):
+        messages.display(notice)
+    for text in outcome.pop("warnings", []):
+        messages.warning(text)
+
+
+def _write(dest: str, content: bytes, *, effects: bool) -> str:
+    """Returns why the file cannot be written, or "". That must not stop a repair."""
+    obstacle = write_obstacle(os.path.dirname(os.path.realpath(dest)))
+    try:
+        if effects and not obstacle:
+            write_private(dest, content)
+    except OSError as exc:
+        return f"writing it failed ({exc.strerror})"
+    return obstacle
+
+
+def _label(tree: Tree, servers: ClientServers) -> str:
+    """The name of the control plane that kubectl uses, or else the URL."""
+    server = current_server(tree)
+    listed = client_servers.listed_control_planes(tree, client_servers.usual_context(tree))
+    return next((name for name, url in (*listed.items(), *servers.control_planes.items()) if url == server), server)
+
+
+def _state(tree: Tree, servers: ClientServers, stopped: Collection[str]) -> str:
+    if current_server(tree) in stopped:
+        return "is about to stop"
+    return "is not ready" if current_server(tree) in servers.urls else "is not in the inventory"
+
+
+def move_notice(
+    dest: str, before: Tree, after: Tree, servers: ClientServers, stopped: Collection[str] = (), *, effects: bool
+) -> str:
+    """One line if kubectl gets another server, or ""."""
+    if current_server(before) == current_server(after):
+        return ""
+    old, new = _label(before, servers), _label(after, servers)
+    old = current_server(before) if old == new else old
+    text = f"kubeconfig: {shown_path(dest)} {'now uses' if effects else 'would use'} {new}"
+    if current_server(after) != servers.endpoint or before["current-context"] != after["current-context"]:
+        text += f", because {old} {_state(before, servers, stopped)}"
+    if before["current-context"] != after["current-context"]:
+        namespace = client_servers.entry(after, "context", after["current-context"]).get("namespace") or "default"
+        text += f" (context {after['current-context']}, namespace {namespace})"
+    return text
+
+
+def _still_down(dest: str, tree: Tree, servers: ClientServers, health: Health, stopped: Collection[str]) -> list[str]:
+    """A warning if the user's edit or choice keeps kubectl on a server that does not work."""
+    server, usual = current_server(tree), client_servers.usual_context(tree)
+    if server == servers.endpoint or not health.is_down(server):
+        return []
+    healthy = [url for url in servers.control_planes.values() if not health.is_down(url)]
+    if not healthy:
+        return []
+    listed = client_servers.listed_control_planes(tree, usual)
+    contexts = [client_servers.name_for(usual, name) for name, url in listed.items() if url in healthy]
+    step = (
+        f"Add --context {shlex.quote(min(contexts))} to kubectl"
+        if contexts
+        else NextStep("For a new file, move this one away, and run ", Playbook("site"))
+    )
+    state = "is about to stop" if server in stopped else "is not ready"
+    found = f"{shown_path(dest)} uses {_label(tree, servers)}, which {state}"
+    return [f"{found}. The file was not changed, because you have edited it or chosen that context. Next: {step}"]
