@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The commands with which the README and the install guide begin, as the campaign `first-use` reads them."""
+"""The commands with which the README and the install guide begin, as the campaigns read them."""
 
 from __future__ import annotations
 

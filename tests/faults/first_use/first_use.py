@@ -132,15 +132,17 @@ def build(
     return Passed(note)
 
 
-def follow_readme(lab: FirstUseLab, names: Sequence[str]) -> str:
-    start = quick_start.read([lab.dns_name(name) for name in names])
+def init_from_archive(lab: FirstUseLab, start: quick_start.QuickStart, names: Sequence[str]) -> None:
+    """Follow the README until the inventory exists."""
+    lab.deliver_archive()
+    lab.shell(start.unpack)
+    install_tools(lab)
+    first_use_init.accept_printed_keys(lab, start.init, names)
+    require(start.site in lab.shell(start.init).text, f"init has not printed `{start.site}`")
 
-    def set_up() -> None:
-        lab.deliver_archive()
-        lab.shell(start.unpack)
-        install_tools(lab)
-        first_use_init.accept_printed_keys(lab, start.init, names)
-        require(start.site in lab.shell(start.init).text, f"init has not printed `{start.site}`")
+
+def follow_readme(lab: FirstUseLab, names: Sequence[str]) -> str:
+    set_up = partial(init_from_archive, lab, quick_start.read([lab.dns_name(name) for name in names]), names)
 
     def check() -> Iterator[str]:
         for name in names:

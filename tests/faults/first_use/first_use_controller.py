@@ -99,11 +99,15 @@ class Controller:
     def withdraw(self, name: str) -> None:
         self._outside(TOOLS / "bin" / name).unlink(missing_ok=True)
 
-    def resolve(self, name: str, address: str) -> None:
-        """Give an address a DNS name."""
-        hosts = self.root / "hosts"
-        others = [line for line in hosts.read_text(encoding="utf-8").splitlines() if line.split()[1:] != [name]]
-        hosts.write_text("\n".join([*others, f"{address} {name}", ""]), encoding="utf-8")
+    @property
+    def hosts(self) -> Path:
+        """The user's /etc/hosts."""
+        return self.root / "hosts"
+
+    def resolve(self, name: str, *addresses: str) -> None:
+        """Make a DNS name resolve to these addresses, in this order."""
+        others = [line for line in self.hosts.read_text(encoding="utf-8").splitlines() if line.split()[1:] != [name]]
+        self.hosts.write_text("\n".join([*others, *(f"{one} {name}" for one in addresses), ""]), encoding="utf-8")
 
     def disconnect(self) -> None:
         """Close the SSH connections that Ansible keeps open."""

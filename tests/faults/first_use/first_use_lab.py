@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lab of the campaign `first-use`: machines as a cloud delivers them, and a new user's controller."""
+"""The lab of `first-use` and `quick-start`: machines as a cloud delivers them, and a new user's controller."""
 
 from __future__ import annotations
 
@@ -80,7 +80,7 @@ class FirstUseLab(LoggedCampaign):
 
     @cached_property
     def upstream(self) -> publishing.MockUpstream:
-        return publishing.ensure(self.site.settings, self.site.version)
+        return publishing.ensure(self.site.settings, *self.site.releases)
 
     def dns_name(self, name: str) -> str:
         return f"{name}.{addons.DOMAIN}"

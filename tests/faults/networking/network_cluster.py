@@ -87,6 +87,7 @@ def missing_families(found: Collection[str], family: str) -> str:
 class NetworkCluster:
     # The table's name, or "" if it is named after its pod network and IP families.
     name = ""
+    machines: tuple[str, ...] = ("lb1", "cp1", "cp2", "cp3", "w1")
 
     def __init__(self, site: Site, provider: str) -> None:
         self.site = site

@@ -4,13 +4,13 @@
 """Tests flannel and Cilium with every IP family, from installation to reset.
 
 Then one running cluster migrates from flannel to Cilium, another upgrades to the next Cilium release, and a third is
-restored.
+restored. The last three have local proxies instead of a VIP.
 """
 
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field, replace
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import is_inside, own_address
@@ -22,6 +22,7 @@ from lab.settings import DUAL, IPV6
 from tests.e2e.support import Site
 from tests.faults.install.reset import CONFIRM, RESET, ResetCampaign
 from tests.faults.networking.network_cluster import NetworkCluster, Steps, kernel_config, missing_features
+from tests.faults.networking.network_proxies import LocalProxies, LocalProxiesWithExternalEtcd
 from tests.faults.networking.network_recovery import Recovery
 from tests.faults.nodes.losses import ADD, REPLACE, LossCampaign
 from tests.faults.support.steps import problem_of
@@ -29,7 +30,7 @@ from tests.faults.upgrade.upgrades import IMAGE, UPGRADE
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 ADDED, REPLACED = "w2", "cp3"
-MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
+MACHINES = NetworkCluster.machines
 # Changing only the pod network stops no control plane, and every extra node has to compile Cilium's BPF programs.
 FEWER = ("lb1", "cp1", "w1", "w2")
 # A per-machine limit, so that a starting control plane does not slow down the ones that are serving.
@@ -105,7 +106,7 @@ class WholeLife(NetworkCluster):
 class Migration(NetworkCluster):
     """Migrates a running cluster from flannel to Cilium, including a rollback of the first node."""
 
-    name = "From flannel to Cilium"
+    name, machines = "From flannel to Cilium", FEWER
 
     def steps(self) -> Steps:
         one = ("-e", "roll_until=w1")
@@ -155,7 +156,7 @@ class Migration(NetworkCluster):
 class NextRelease(NetworkCluster):
     """Upgrades to Cilium's next minor version, then changes a setting that restarts every agent."""
 
-    name = "Cilium's next release"
+    name, machines = "Cilium's next release", FEWER
 
     def steps(self) -> Steps:
         return (
@@ -204,10 +205,12 @@ class NextRelease(NetworkCluster):
 # The clusters that share one table, followed by those that get their own.
 LIVES = tuple((provider, family) for provider in (FLANNEL, CILIUM) for family in ("", IPV6, DUAL))
 CHANGES = (Migration, NextRelease)
-COURSES: tuple[tuple[str, str, Callable[[Site, str], WholeLife | Migration | NextRelease | Recovery]], ...] = (
+PROXIED = ((FLANNEL, "", LocalProxiesWithExternalEtcd), (FLANNEL, IPV6, LocalProxies), (CILIUM, "", LocalProxies))
+COURSES: tuple[tuple[str, str, type[WholeLife | Migration | NextRelease | Recovery | LocalProxies]], ...] = (
     *((provider, family, WholeLife) for provider, family in LIVES),
     *((CILIUM, "", change) for change in CHANGES),
     (CILIUM, IPV6, Recovery),
+    *PROXIED,
 )
 
 
@@ -223,14 +226,14 @@ class NetworkCampaign:
         for number, (provider, family, course) in enumerate(COURSES, 1):
             if self.only and number not in self.only:
                 continue
-            machines, cpus = (FEWER, 0.0) if course in CHANGES else (MACHINES, self.site.settings.cpus)
-            site = Site(replace(self.site.settings, family=family, cpus=cpus), machines, self.site.work)
+            cpus = 0.0 if course in CHANGES else self.site.settings.cpus
+            site = Site(replace(self.site.settings, family=family, cpus=cpus), course.machines, self.site.work)
             site.admin = "cp1"
             cluster = course(site, provider)
             # Build the binaries before timing starts.
             cluster.prepare()
             site.cluster.recreate()
-            if machines == FEWER:
+            if course in CHANGES:
                 # All nodes compile Cilium's BPF programs at once, and there is no second API server to fail over to.
                 favour(site.settings, site.admin)
             for step, gap in cluster.run(cluster.steps()):

@@ -9,16 +9,17 @@ from collections.abc import Sequence
 
 from bench.tables import source_line, table
 from tests.faults.networking.network_cluster import RATE, SETTLE_SECONDS
-from tests.faults.networking.networks import CHANGES, LIVES
+from tests.faults.networking.networks import CHANGES, COURSES, LIVES, PROXIED
 from tests.faults.reports.report_rows import Run, numbered, verdict
 
 
 def networks(data: Run) -> list[str]:
-    """Each pod network with each IP family, then network changes, then a recovery."""
+    """Each pod network with each IP family, then network changes, a recovery, and local proxies."""
     runs = numbered(data)
     lives = [run for run in runs if run["number"] <= len(LIVES)]
     changes = [run for run in runs if 0 < run["number"] - len(LIVES) <= len(CHANGES)]
-    recovery = [run for run in runs if run["number"] > len(LIVES) + len(CHANGES)]
+    recovery = [run for run in runs if len(LIVES) + len(CHANGES) < run["number"] <= len(COURSES) - len(PROXIED)]
+    proxied = [run for run in runs if run["number"] > len(COURSES) - len(PROXIED)]
     # Use the latest measurement, since the kernel may have changed between runs.
     lacks = data["runs"][-1]["lacks"]
     return [
@@ -35,6 +36,7 @@ def networks(data: Run) -> list[str]:
         *_lives(lives),
         *_changes(changes),
         *_recovery(recovery),
+        *_proxied(proxied),
         f"The kernel of this lab lacks {', '.join(lacks)}, so none of this was run."
         if lacks
         else "The kernel of this lab has everything that Cilium can use.",
@@ -61,17 +63,29 @@ def _lives(runs: Sequence[Run]) -> list[str]:
     return [*table(["", *names], rows), *(table(["failed", "step", "found"], failed) if failed else [])]
 
 
-def _changes(runs: Sequence[Run]) -> list[str]:
+def _with_gaps(intro: str, runs: Sequence[Run]) -> list[str]:
     rows = [
         [run["cluster"], run["name"], f"{run['seconds']:.0f}", None if run["gap"] is None else f"{run['gap']:.1f}",
          verdict(run["problem"], "passed")]
         for run in runs
     ]  # fmt: skip
+    return [intro, "", *table(["", "step", "s", "gap s", "result"], rows)] if runs else []
+
+
+def _changes(runs: Sequence[Run]) -> list[str]:
     intro = (
         "Changes of the pod network itself, with 1 load balancer, 1 control plane and 2 workers. The control plane "
         "gets most of the processors when they are all busy, and the playbooks run with `kube_cni_client_rate=2`:"
     )
-    return [intro, "", *table(["", "step", "s", "gap s", "result"], rows)] if runs else []
+    return _with_gaps(intro, runs)
+
+
+def _proxied(runs: Sequence[Run]) -> list[str]:
+    intro = (
+        "Local proxies without a VIP, with 1 worker and 3 control planes, or 2 and 3 etcd hosts. There is no workload, "
+        "and the prober uses the worker's proxy:"
+    )
+    return _with_gaps(intro, runs)
 
 
 def _recovery(runs: Sequence[Run]) -> list[str]:

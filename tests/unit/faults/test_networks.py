@@ -57,7 +57,7 @@ def test_the_release_before_can_be_built_and_upgraded() -> None:
 def test_every_network_is_tried_with_every_family_first() -> None:
     assert [(provider, family) for provider, family, _course in COURSES[:6]] == list(LIVES)
     assert len(set(LIVES)) == 6
-    assert len(COURSES) == 9
+    assert len(COURSES) == 12
 
 
 def test_a_step_in_which_clients_suffered_has_failed_and_the_next_one_runs() -> None:
@@ -82,10 +82,12 @@ def test_the_table_has_a_row_for_each_cluster_and_says_what_was_not_run() -> Non
         {**good, "number": 5, "cluster": "Cilium, IPv6", "problem": "fatal: [w1]\nno route"},
         {**good, "number": 7, "cluster": "From flannel to Cilium", "name": "the way back", "gap": 0.3},
         {**good, "number": 9, "cluster": "Cilium, IPv6", "name": "`restore_etcd`"},
+        {**good, "number": 10, "cluster": "Local proxies", "name": "cp1 loses power", "gap": 1.1},
     )})  # fmt: skip
     assert "| flannel, IPv4 | 150 | 444, gap 0.6 s |" in text
     assert "| Cilium, IPv6 | **failed** | - |" in text
     assert "| Cilium, IPv6 | site | **fatal: [w1] no route** |" in text
     assert "| From flannel to Cilium | the way back | 150 | 0.3 | passed |" in text
     assert "| Cilium, IPv6 | `restore_etcd` | 150 | passed |" in text
+    assert "| Local proxies | cp1 loses power | 150 | 1.1 | passed |" in text
     assert "lacks Geneve tunnels, so none of this was run" in text
