@@ -33,6 +33,7 @@
     __service_repeated_order:
       - undo_drain # so that the check counts this API server, as it did before. HAProxy sends it requests only if it is ready
       - safety_checks
+      - release_kubeconfig # its new control plane may have failed since
       - drain_api_server
       - release_etcd
       - release_vip
