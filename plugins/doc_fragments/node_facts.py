@@ -22,6 +22,7 @@ options:
   api_urls:
     description:
       - API servers whose C(/readyz) is requested, like V(https://10.0.0.1:6443), or with another path.
+      - Unless the list is empty, the kubelet's server, the host's local proxy and HAProxy's backends are added.
       - No credentials are sent, and the certificate is not verified. All requests share a timeout of one second.
     type: list
     elements: str

@@ -26,7 +26,7 @@ from ..host.kubelet_files import read_kubelet_service
 from ..host.kubernetes import read_kubernetes
 from ..host.lock import still_busy
 from ..host.systemd import read_units
-from ..reset.origin import read_origin
+from ..reset.origin import read_haproxy, read_origin
 from ..site import backup_encryption, host_queries
 
 Facts = dict[str, Any]
@@ -58,7 +58,8 @@ def collect(host: Host, params: dict[str, Any], readers: OptionalReaders) -> dic
     busy = still_busy(params["settle_seconds"])
     network = host_net.read_network(host)
     background = network_probes.BackgroundProbes()
-    host_queries.query_servers(background, params)
+    api_urls = host_queries.with_own_servers(params["api_urls"], host, read_haproxy(host))
+    host_queries.query_servers(background, {**params, "api_urls": api_urls})
     host_queries.query_endpoint(background, host)
     running = readers.settings(host, background) if readers.settings and params["desired"] else None
     valid_receipts = readers.receipts(host) if readers.receipts and params["receipts"] else {}
@@ -91,7 +92,7 @@ def collect(host: Host, params: dict[str, Any], readers: OptionalReaders) -> dic
     if params.get("etcd_disk"):
         host_queries.query_etcd_disk(background, host)
     answers = background.results()
-    node["kubernetes"]["api"] = {url: answers[f"api {url}"] for url in params["api_urls"]}
+    node["kubernetes"]["api"] = {url: answers[f"api {url}"] for url in api_urls}
     node["kubernetes"]["endpoint_addresses"] = answers.get("endpoint", [])
     node["kubernetes"]["busy"] = busy
     asked = {"etcd": answers.get("etcd"), "arp": answers.get("arp"), "vrrp": answers.get("vrrp", [])}

@@ -9,7 +9,8 @@ from collections.abc import Mapping
 
 from ..common.findings import Finding, fatal, warning
 from ..common.login_errors import login_step
-from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, Rerun, Shell
+from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Playbook, Rerun, Shell
+from ..common.report_rows import names
 from . import evidence as ev
 from .evidence import Evidence
 from .facts import KubernetesFacts, NodeInfo
@@ -54,7 +55,7 @@ def dead_cluster_step(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidenc
         step = NextStep(step, OR, ". etcd has its quorum. Find the cause with ", Playbook("verify"))
     elif has_control_plane or has_data:
         step = NextStep(step, OR, ". If etcd has lost its quorum: ", Playbook("recover_quorum"))
-    if evidence.unknown or evidence.not_ready:
+    if evidence.unknown or evidence.api.not_ready:
         return step
     if not has_control_plane:
         restore = Playbook("restore_cluster", snapshot="PATH", pki_archive="PATH")
@@ -73,15 +74,45 @@ def _used_machine_step(name: str, facts: KubernetesFacts) -> str:
     return NextStep("It still has etcd data. See what can be recovered: ", Playbook("recover_quorum"), OR, ". ", step)
 
 
+def _old_cluster_step() -> NextStep:
+    """For a cluster that responds, but not on the machines that the inventory lists."""
+    return NextStep(
+        Manual("If the cluster is still needed, put the addresses of its control planes back into the inventory"),
+        OR,
+        ". To give it up, ",
+        Manual("power off its control planes so that they never return"),
+        ", ",
+        THEN_RERUN,
+        OR,
+        ". ",
+        Manual("To rehearse a restore, use an inventory without this cluster's nodes and VIP"),
+    )
+
+
 def _check_api(evidence: Evidence) -> list[Finding]:
     """The API server of an interrupted init may already respond."""
-    responding = sorted(ev.other_responses(evidence))
+    responding = evidence.api.apart_from(evidence.unfinished_inits)
     if not responding:
         return []
-    found = f"the cluster is not completely lost: an API server responds at {', '.join(responding)}"
-    return [
-        fatal("", "restore", found, NextStep("Run ", Playbook("site"), OR, "; to go back to a snapshot: ", RESTORE))
-    ]
+    found = f"the cluster is not completely lost: an API server responds at {names(responding)}"
+    step = NextStep("Run ", Playbook("site"), OR, "; to go back to a snapshot: ", RESTORE)
+    is_listed = not evidence.api.control_planes.keys().isdisjoint(responding)
+    return [fatal("", "restore", found, step if is_listed else _old_cluster_step())]
+
+
+def check_resumed_restore(inputs: SiteInputs, evidence: Evidence) -> list[Finding]:
+    """The restored cluster already responds, but an old control plane may have returned since."""
+    if not (inputs.rules.restore_ca and evidence.api.unlisted):
+        return []
+    found = f"the old cluster has returned: an API server responds at {names(sorted(evidence.api.unlisted))}"
+    step = NextStep(Manual("Power off the old control planes so that they never return"), ", ", THEN_RERUN)
+    return [fatal("", "restore", found, step)]
+
+
+def is_elsewhere(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: Evidence) -> bool:
+    """Whether a cluster without a ready control plane in the inventory runs on other machines."""
+    planes = [nodes[name].kubernetes for name in inputs.names(CONTROL_PLANE) if name in nodes]
+    return any(evidence.api.all.values()) or (bool(evidence.api.unlisted) and not any(map(_is_used, planes)))
 
 
 def check_restore(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: Evidence) -> list[Finding]:

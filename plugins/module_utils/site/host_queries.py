@@ -12,12 +12,13 @@ from typing import Any
 
 from ..common.addresses import is_address
 from ..common.paths import ADMIN_CONF, KUBELET_CONF
-from ..common.urls import split_endpoint
+from ..common.urls import host_port, is_base_url, split_endpoint, with_port
 from ..errors import InputError
 from ..host import network as host_net
 from ..host import network_probes as host_probe
 from ..host.host import Host
 from ..host.kubernetes import yaml_scalar
+from ..load_balancer import local_proxy
 
 # A node or an external etcd member has one of these files.
 IN_SERVICE = (KUBELET_CONF, "/etc/etcd/etcd.env")
@@ -42,6 +43,18 @@ def query_api(url: str, *, rejoins: bool = False) -> dict[str, Any]:
     if response["status"] and (rejoins or not any(map(os.path.exists, IN_SERVICE))):
         response["version"] = host_probe.probe_version(url)
     return response
+
+
+def with_own_servers(urls: list[str], host: Host, haproxy: dict[str, Any] | None) -> list[str]:
+    """Add the servers that this host uses, which the inventory may no longer list. haproxy: from read_haproxy."""
+    if not urls:
+        return []
+    kubelet = yaml_scalar(host.read_text(KUBELET_CONF) or "", "server") or ""
+    own = [with_port(kubelet.removeprefix("https://").rstrip("/"), 443)]
+    if haproxy:
+        own += [host_port(local_proxy.ADDRESS, haproxy["local_port"])] if haproxy["local_port"] else []
+        own += haproxy["backends"].values()
+    return list(dict.fromkeys([*urls, *filter(is_base_url, (f"https://{server}" for server in own))]))
 
 
 def query_servers(background: host_probe.BackgroundProbes, params: dict[str, Any]) -> None:

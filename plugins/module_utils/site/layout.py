@@ -15,6 +15,7 @@ from ..common.urls import https_url, with_port
 from ..etcd.cluster_status import client_url, peer_url
 from ..load_balancer import local_proxy
 from ..releases.versions import DEFAULT_VERSION
+from .api_responses import ApiAddresses
 from .scope import BALANCERS, ETCD, MONITORS, PLANES, WORKERS, every_machine
 
 # The default of kube_api_port and of kube_api_bind_port.
@@ -166,10 +167,10 @@ def make_layout(groups: Mapping[str, Sequence[str]], variables: Variables, given
     addresses = {
         name: address_of(name, variables(name)) for name in dict.fromkeys([*control_planes, *balancers, *etcd])
     }
-    vip_url = https_url(str(given["vip"]), _port(given.get("api_port"))) if given.get("vip") else ""
     bind_port = _port(given.get("bind_port"))
-    control_plane_urls = {name: https_url(addresses[name], bind_port) for name in control_planes}
-    api_urls = [*filter(None, [vip_url]), *control_plane_urls.values()]
+    plane_addresses = {name: addresses[name] for name in control_planes}
+    api = ApiAddresses(plane_addresses, bind_port, str(given.get("vip") or ""), _port(given.get("api_port")))
+    vip_url, control_plane_urls, api_urls = api.vip_url, api.control_plane_urls, api.urls
     etcd_urls = [client_url(addresses[name]) for name in members]
     host_roles = _host_roles(groups, etcd_leaving)
     proxy_url, proxies = _local_proxies(given, control_planes, workers)
@@ -193,7 +194,7 @@ def make_layout(groups: Mapping[str, Sequence[str]], variables: Variables, given
         external_etcd=bool(machines),
         etcd_hosts=members,
         addresses=addresses,
-        control_plane_addresses={name: addresses[name] for name in control_planes},
+        control_plane_addresses=plane_addresses,
         roles=_roles(
             {
                 "control_plane": control_planes,

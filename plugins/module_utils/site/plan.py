@@ -13,6 +13,7 @@ from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.host_choice import best_host
 from ..common.login_errors import login_step
 from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, SetVariable
+from ..common.report_rows import names
 from ..common.urls import host_port
 from ..common.x509 import same_ca
 from ..host.stopped_pods import CHECK as STOPPED_PODS
@@ -20,7 +21,8 @@ from ..load_balancer.endpoint_change import second_endpoint
 from ..load_balancer.vip import vrid
 from . import damage
 from . import evidence as ev
-from .checks import check_facts, check_restore, dead_cluster_step
+from .api_responses import THE_VIP
+from .checks import check_facts, check_restore, check_resumed_restore, dead_cluster_step, is_elsewhere
 from .etcd_actions import GONE, LEAVE
 from .etcd_plan import EXTERNAL, SiteEtcdPlan, plan_external_etcd, plan_stacked_etcd, topology_of
 from .evidence import Evidence
@@ -119,7 +121,7 @@ def _evidence_text(evidence: Evidence, nodes: Mapping[str, NodeInfo]) -> str:
     lines += [f"{host}: {', '.join(words)}" for host, words in sorted(evidence.etcd_traces.items())]
     lines += [f"{host}: {', '.join(ev.traces(nodes[host].kubernetes))}" for host in sorted(evidence.unfinished_inits)]
     more = f"; and {len(lines) - HOSTS_SHOWN} more hosts" if len(lines) > HOSTS_SHOWN else ""
-    not_ready = [f"{', '.join(evidence.not_ready)} responds but is not ready"] if evidence.not_ready else []
+    not_ready = [f"{names(evidence.api.not_ready)} responds but is not ready"] if evidence.api.not_ready else []
     return "; ".join(lines[:HOSTS_SHOWN] + not_ready) + more
 
 
@@ -207,25 +209,27 @@ def _existing_cluster_action(
         return _action_without_kubelet(host), []
     node = nodes[host.name]
     action, findings = (
-        control_plane_action(host, node, evidence.live) if CONTROL_PLANE in host.groups else worker_action(host, node)
+        control_plane_action(host, node, evidence.api.live)
+        if CONTROL_PLANE in host.groups
+        else worker_action(host, node)
     )
     return action, findings + check_ca(host, node.kubernetes, evidence.ca_pem)
 
 
 def _existing_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: Evidence) -> SitePlan:
-    seed = _running_control_plane(inputs, nodes, evidence.live)
-    hosts, findings = {}, []
+    seed = _running_control_plane(inputs, nodes, evidence.api.live)
+    hosts, findings = {}, check_resumed_restore(inputs, evidence)
     for host in inputs.hosts.values():
         if host.in_play:
             hosts[host.name], new = _existing_cluster_action(host, nodes, evidence)
             findings += new
-    if evidence.vip_asked and not evidence.vip_responds and not inputs.rules.changes_endpoint:
+    if evidence.api.vip_asked and not evidence.api.vip_responds and not inputs.rules.changes_endpoint:
         findings.append(_vip_fault(inputs, evidence, joins=bool(set(JOINING) & set(hosts.values()))))
     return SitePlan(EXISTING, seed, hosts, evidence.ca_pem, findings=tuple(findings))
 
 
 def _vip_fault(inputs: SiteInputs, evidence: Evidence, *, joins: bool) -> Finding:
-    live, balancers = ", ".join(sorted(evidence.live)), ", ".join(inputs.names(LB)) or "the load balancers"
+    live, balancers = ", ".join(sorted(evidence.api.live)), ", ".join(inputs.names(LB)) or "the load balancers"
     found = (
         f"nothing responds at the VIP {host_port(inputs.vip_host, inputs.api_port)}, but the API servers of {live} work"
     )
@@ -236,16 +240,18 @@ def _vip_fault(inputs: SiteInputs, evidence: Evidence, *, joins: bool) -> Findin
 
 
 def _unknown_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: Evidence) -> SitePlan:
-    found = (
-        f"an API server responds at the VIP {host_port(inputs.vip_host, inputs.api_port)}, "
-        "but on no host of kube_control_plane"
-    )
+    vip = f"{THE_VIP} {host_port(inputs.vip_host, inputs.api_port)}"
+    places = [vip if place == THE_VIP else place for place in sorted({*evidence.api.routes, *evidence.api.unlisted})]
+    found = f"an API server responds at {names(places)}, but on no host of kube_control_plane"
     text = "; ".join(filter(None, [found, _evidence_text(evidence, nodes)]))
+    other_cluster: str = NextStep(Manual("take that cluster's nodes out of the inventory"))
+    if THE_VIP in evidence.api.routes:
+        other_cluster = SetVariable("kube_vip").saying("choose another kube_vip")
     step = NextStep(
         AddHost("NAME", "kube_control_plane").saying("Put a control plane of that cluster into kube_control_plane"),
         OR,
         ", or ",
-        SetVariable("kube_vip").saying("choose another kube_vip"),
+        other_cluster,
     )
     return _refused(inputs, nodes, [fatal("", "evidence", text, step)])
 
@@ -287,7 +293,7 @@ def _plan_etcd(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], plan: SitePlan
     if not plan.seed:
         # The plan is refused.
         return SiteEtcdPlan(EXTERNAL, {host.name: KEEP for host in inputs.members(ETCD) if host.name in nodes})
-    return plan_external_etcd(inputs, nodes, can_bootstrap=plan.state == NEW and not evidence.live)
+    return plan_external_etcd(inputs, nodes, can_bootstrap=plan.state == NEW and not evidence.api.live)
 
 
 def _needs_no_preparation(
@@ -305,22 +311,22 @@ def plan_site(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> SitePlan:
     evidence = ev.collect(inputs, nodes)
     if inputs.rules.restores or not evidence.exists or ev.is_unfinished_init(evidence, nodes):
         plan = _new_cluster(inputs, nodes, evidence)
-    elif evidence.live:
+    elif evidence.api.live:
         plan = _existing_cluster(inputs, nodes, evidence)
     else:
-        plan = (_unknown_cluster if evidence.vip_responds else _dead_cluster)(inputs, nodes, evidence)
+        plan = (_unknown_cluster if is_elsewhere(inputs, nodes, evidence) else _dead_cluster)(inputs, nodes, evidence)
     resumes = tuple(name for name in sorted(nodes) if _resumes_join(plan.hosts.get(name, ""), nodes[name]))
     plan = replace(plan, resumes=resumes)
     etcd = _plan_etcd(inputs, nodes, plan, evidence)
-    proxies = plan_proxies(inputs, nodes, plan.ca_pem, evidence.live)
+    proxies = plan_proxies(inputs, nodes, plan.ca_pem, evidence.api.live)
     outdated = set(proxies.outdated)
     prepared = [name for name in sorted(nodes) if _needs_no_preparation(inputs, nodes[name], etcd, outdated)]
     return replace(
         plan,
         etcd=etcd,
         proxies=proxies,
-        live=tuple(sorted(evidence.live)),
-        vip_responds=evidence.vip_responds,
+        live=tuple(sorted(evidence.api.live)),
+        vip_responds=evidence.api.vip_responds,
         vrid=vrid(str(inputs.vip)) if inputs.vip else None,
         second_endpoint=second_endpoint(endpoint_change(nodes.values()), inputs.vip_host, inputs.api_port),
         node_ips={host.name: host.node_ip for host in inputs.hosts.values() if host.node_ip},

@@ -9,11 +9,11 @@ import os
 from collections.abc import Mapping
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.api_responses import ApiAddresses
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import API_PORT, address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_host import read_stored
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import (
     desired_settings,
@@ -40,9 +40,9 @@ def api_version(path: str, endpoints: list[str]) -> str:
 
 def api_endpoints(cluster: Mapping[str, Any], hosts: Mapping[str, Mapping[str, Any]]) -> list[str]:
     """The API at the VIP, if there is one, and at each control plane of the inventory."""
-    addresses = [address_of(name, host) for name, host in hosts.items() if "control_plane" in host["groups"]]
-    endpoints = [https_url(str(vip), str(cluster.get("kube_api_port"))) for vip in [cluster.get("kube_vip")] if vip]
-    return endpoints + [https_url(address, str(cluster.get("kube_api_bind_port"))) for address in addresses]
+    addresses = {name: address_of(name, host) for name, host in hosts.items() if "control_plane" in host["groups"]}
+    bind_port, vip_port = (cluster.get(name, API_PORT) for name in ("kube_api_bind_port", "kube_api_port"))
+    return ApiAddresses(addresses, bind_port, str(cluster.get("kube_vip") or ""), vip_port).urls
 
 
 def connect(cluster: Mapping[str, Any], endpoints: list[str]) -> KubeApi:
@@ -62,7 +62,7 @@ def read_stored_settings(cluster: Mapping[str, Any], endpoints: list[str]) -> di
 def read_kubeconfig(
     cluster: Mapping[str, Any], hosts: Mapping[str, Mapping[str, Any]], nodes: Mapping[str, Any]
 ) -> dict[str, str]:
-    """The CA and the API's version in a run without control planes, for example with --limit to a new worker.
+    """The CA and the API's version if the run has not read a control plane that has joined, as with --limit.
 
     The kubeconfig may be from an older cluster, so its CA is used only if the running API has the same. This is not
     checked if the controller cannot reach the API.
@@ -70,7 +70,8 @@ def read_kubeconfig(
     control_planes = [name for name, host in hosts.items() if "control_plane" in host["groups"]]
     path = run_kubeconfig.in_use(str(cluster.get("kube_kubeconfig") or ""))
     ca_pem = kubeconfig_ca(path)
-    if not ca_pem or any(name in nodes for name in control_planes):
+    read = [nodes[name].get("kubernetes") or {} for name in control_planes if name in nodes]
+    if not ca_pem or len(read) == len(control_planes) or any(facts.get("kubelet_conf") for facts in read):
         return {}
     if cluster.get("kube_api_via", "localhost") != "localhost":
         return {"ca_pem": ca_pem}

@@ -64,7 +64,6 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Playbook, Rerun
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import (
     latest_change,
@@ -78,6 +77,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.plan import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.proxies import READ_GROUP, proxy_inputs
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.schedule import RemovalSchedule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.steps import plan_text
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.api_responses import ApiAddresses
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import GROUP_NAMES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
@@ -129,8 +129,9 @@ def inputs_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Remova
             (unreachable if is_unreachable else unreadable)[name] = problem
     addresses = {name: address_of(name, hostvars[name]) for name in scope}
     cluster = plain(options["cluster"].get("cluster") or {})
-    responds = {url: bool(result.get("version")) for url, result in (cluster.get("api_versions") or {}).items()}
-    control_planes = [name for name in groups["control_plane"] if name in addresses]
+    planes = {name: addresses[name] for name in groups["control_plane"] if name in addresses}
+    vip_port = endpoint_of(options["vip_url"])[1]
+    api = ApiAddresses(planes, options["api_port"], options["vip"], vip_port).seen_by_client(cluster)
     return RemovalInputs(
         names=tuple(names),
         replacement=replacement,
@@ -140,11 +141,9 @@ def inputs_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Remova
         unreachable=unreachable,
         unreadable=unreadable,
         cluster=cluster,
-        live_apis=frozenset(
-            name for name in control_planes if responds.get(https_url(addresses[name], options["api_port"]))
-        ),
+        live_apis=api.live,
         vip=options["vip"],
-        vip_responds=responds.get(options["vip_url"], False),
+        vip_responds=api.vip_responds,
         balancers={name: plain(hostvars[name].get(options["balancer_register"]) or {}) for name in groups["lb"]},
         drains=plain(options["drains"]),
         policy=options["policy"],
