@@ -64,6 +64,7 @@
   vars:
     __imported: true
     verify_skipped: "{{ ansible_check_mode }}"
+    verify_due: "{{ __removal.schedule.due }}"
     verify_absent: "{{ __removal.schedule.retired }}"
     verify_scope: "{{ groups['kube_removal_report'] | default([]) }}"
     verify_hosts: "{{ groups['kube_removal_look'] | default([]) }}"

@@ -46,6 +46,7 @@
          else lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node') }}
     site_hosts: "{{ groups['kube_replace_check'] | default([]) }}"
     site_new: &new ["{{ __removal.plan.joined }}"]
+    site_due: &due "{{ __removal.schedule.due }}"
     site_checks_only: true
     site_addons: false
     site_removed_first: "{{ __removal.schedule.removed_before_join }}"
@@ -85,6 +86,7 @@
     removal_nodes: *retired
     site_hosts: "{{ groups['kube_replace_hosts'] | default([]) }}"
     site_new: *new
+    site_due: *due
     site_images_early: true
     site_addons: false
     site_removed_first: "{{ __removal.schedule.removed_before_join }}"
@@ -143,6 +145,7 @@
   vars:
     __imported: true
     verify_skipped: "{{ ansible_check_mode }}"
+    verify_due: *due
     verify_absent: "{{ __removal.schedule.retired }}"
     verify_scope: "{{ groups['kube_removal_report'] | default([]) }}"
     verify_hosts: "{{ groups['kube_removal_look'] | default([]) }}"

@@ -73,6 +73,7 @@
           hosts: "{{ __cluster.etcd_hosts }}"
           control_planes: "{{ __cluster.control_planes }}"
           workers: "{{ __cluster.workers }}"
+          balancers: "{{ __cluster.load_balancers }}"
           addresses: "{{ __cluster.addresses }}"
           snapshot: "{{ lookup('quorum.kubeadm.option', 'snapshot') }}"
           snapshot_host: "{{ lookup('quorum.kubeadm.option', 'snapshot_host') }}"
@@ -178,6 +179,9 @@
         name: kubelet.service
         state: restarted
         no_block: true # the next plays wait for the pods
+      register: __kubelet_restart
+      # A fresh machine in the place of a lost worker has no kubelet yet.
+      failed_when: __kubelet_restart is failed and 'Could not find the requested service' not in __kubelet_restart.msg
       # An unreachable worker starts its kubelet when it comes back.
       ignore_unreachable: true
 

@@ -23,6 +23,7 @@
 #   verify_balancers        the load balancers whose backends are checked (all)
 #   verify_joined           nodes that have just joined
 #   verify_absent           nodes that must be gone
+#   verify_due              machines that await their replacement: they are named, but not checked
 #   verify_addons_changed   add-ons that this run has changed: their proofs run even without probe pods
 #   verify_running_version  expect the version that the control planes run, instead of kube_version
 #   verify_is_one_check     continue if a check fails
@@ -84,6 +85,7 @@
           image_repository: "{{ kube_image_repository }}"
           cni: "{{ kube_cni }}"
           joined: "{{ verify_joined | default(omit) }}"
+          due: "{{ verify_due | default(omit) }}"
           imported: "{{ __imported | default(omit) }}"
           read_hosts: "{{ verify_hosts | default(omit) }}"
           scope: &scope "{{ verify_scope | default(site_hosts | default(omit)) }}"
@@ -93,13 +95,14 @@
       quorum.kubeadm.cluster_verify:
         kubeconfig: "{{ __kube_api_kubeconfig }}"
         endpoints: "{{ __cluster.api_urls }}"
-        vip_url: "{{ __cluster.vip_url }}"
+        vip_url: "{{ __verify.vip_url }}"
         name_url: "{{ __cluster.known_urls | reject('in', __cluster.api_urls) | first | default(omit) }}"
         api_port: "{{ kube_api_bind_port }}"
         version: "{{ __verify.version }}"
         control_planes: "{{ __cluster.control_planes }}"
         workers: "{{ __cluster.workers }}"
         absent: "{{ verify_absent | default(omit) }}"
+        due: "{{ __verify.due }}"
         concerned: *scope
         dns_domain: "{{ kube_dns_domain }}"
         image: &image "{{ lookup('quorum.kubeadm.option', 'kube_verify_image', default=__verify.image) }}"
@@ -195,6 +198,7 @@
           etcd_machines: "{{ __verify.etcd_machines }}"
           absent: "{{ verify_absent | default(omit) }}"
           joined: "{{ verify_joined | default(omit) }}"
+          due: "{{ __verify.due }}"
           vip: "{{ kube_vip | default('') }}"
           layout: "{{ __cluster.layout if __cluster.local_proxy_url else omit }}"
           read_hosts: "{{ verify_hosts | default(omit) }}"

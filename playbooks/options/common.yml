@@ -34,7 +34,7 @@ options:
     selects: last
     source: extra_vars
   lost_nodes:
-    description: Unreachable hosts that will never return with their data.
+    description: Machines that will never return with their data, including workers and load balancers.
     type: list
     elements: str
     metavar: HOST,HOST

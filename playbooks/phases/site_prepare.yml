@@ -6,6 +6,7 @@
 #   site_prepared      true if this run has already prepared the machines, so that these plays do nothing
 #   site_checks_only   stop after the checks
 #   site_removed_first a machine whose etcd member is removed before the joins (replace_node)
+#   site_due           other machines that await their replacement, and are left alone (replace_node)
 #   site_restores      the control plane on which a lost cluster is restored first (restore_cluster)
 #   site_addons        false to leave the add-ons alone, so that a broken one cannot block a repair (replace_node)
 #   site_images_early  import the nodes' images here, instead of while the first control plane starts
@@ -33,6 +34,7 @@
          | default(kube_control_plane_kubelet_config) | default({}) | quorum.kubeadm.as_dict }}
     kube_preflight_controller_manager_args: "{{ kube_control_plane_controller_manager_args | default({}) }}"
     __kube_preflight_later_stages: true
+    __kube_preflight_due: "{{ site_due | default([]) }}"
     __kube_preflight_new: "{{ site_new | default(none) }}"
     kube_preflight_addon_modules: "{{ __addon_needs.kernel_modules }}"
     # The plan reads a value from the inventory for each host. This one is for the hosts that have none.

@@ -10,8 +10,7 @@ DOCUMENTATION:
   short_description: (Internal) List the hosts to check before removing these machines
   description:
     - Returns the load balancers, the control planes, the external etcd machines and the machines to remove.
-    - If only workers are removed, it returns those workers and a majority of the control planes, or all control planes with an
-      external etcd.
+    - If only workers are removed, and none is replaced, it returns those workers and the control planes.
   positional: names, replacement
   options:
     _input:

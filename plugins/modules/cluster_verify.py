@@ -49,6 +49,12 @@ options:
     type: list
     elements: str
     default: []
+  due:
+    description: Names of machines that await their replacement. Their Nodes and Leases are ignored.
+    type: list
+    elements: str
+    default: []
+    version_added: 0.6.0
   concerned:
     description: Names of the nodes that this run has changed, empty for all. Problems of other workers are warnings.
     type: list
@@ -308,8 +314,9 @@ def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
             notes += [f"probe pods: deleted {name}, which an interrupted run left behind" for name in deleted]
     expected = ExpectedCluster(
         version=params["version"],
-        control_planes=tuple(params["control_planes"]),
-        workers=tuple(params["workers"]),
+        control_planes=tuple(name for name in params["control_planes"] if name not in params["due"]),
+        workers=tuple(name for name in params["workers"] if name not in params["due"]),
+        due=tuple(params["due"]),
         absent=tuple(params["absent"]),
         concerned=tuple(params["concerned"]),
         pod_network=params["pod_network"],
@@ -365,6 +372,7 @@ SPEC: dict[str, Any] = {
     "control_planes": {"type": "list", "elements": "str", "required": True},
     "workers": {"type": "list", "elements": "str", "default": []},
     "absent": {"type": "list", "elements": "str", "default": []},
+    "due": {"type": "list", "elements": "str", "default": []},
     "concerned": {"type": "list", "elements": "str", "default": []},
     "vip_url": {"type": "str", "required": True},
     "name_url": {"type": "str", "default": ""},

@@ -263,11 +263,15 @@ def empty_groups(context: PreflightContext) -> Iterator[Finding]:
         yield warning("", "workers", "kube_node is empty", step)
 
 
+def _excluded_balancers(context: PreflightContext) -> list[str]:
+    inputs = context.inputs
+    return [host.name for host in inputs.members(LB) if not host.in_play and host.name not in inputs.rules.due]
+
+
 def limited_balancers(context: PreflightContext) -> Iterator[Finding]:
     """Existing load balancers must be told about a new one. Otherwise two hosts would claim the VIP."""
-    balancers = context.inputs.names(LB)
-    outside = [name for name in balancers if not context.inputs.hosts[name].in_play]
-    for name in balancers:
+    outside = _excluded_balancers(context)
+    for name in context.inputs.names(LB):
         node = context.nodes.get(name)
         if outside and node and not any(entry.port == context.inputs.api_port for entry in node.listening):
             found = f"{', '.join(outside)} must be configured for this new load balancer, but --limit excludes them"
@@ -275,7 +279,7 @@ def limited_balancers(context: PreflightContext) -> Iterator[Finding]:
 
 
 def limited_control_planes(context: PreflightContext) -> Iterator[Finding]:
-    outside = [name for name in context.inputs.names(LB) if not context.inputs.hosts[name].in_play]
+    outside = _excluded_balancers(context)
     joining = [name for name, action in context.plan.hosts.items() if action == JOIN_CONTROL_PLANE]
     if outside and joining:
         found = f"{', '.join(outside)} will not send requests to it, because --limit excludes them"

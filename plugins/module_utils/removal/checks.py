@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.login_errors import login_step
+from ..common.lost_machine import replace_first
 from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playbook, Rerun, SetVariable
 from ..common.x509 import same_ca
 from ..etcd.membership_plan import MembershipPlan, quorum_summary
@@ -144,10 +145,19 @@ def _load_balancers(request: RemovalRequest) -> Iterator[Finding]:
         if staying and request.staying(CONTROL_PLANE) and not request.ca_pem and not request.replacement:
             found = "the load balancers need the cluster's CA, and no remaining control plane with it could be read"
             yield fatal("", "load-balancers", found, NextStep("Make a remaining control plane reachable, ", AGAIN))
-        for name in silent:
+        for name in (name for name in silent if name not in request.due):
             found = "its HAProxy does not respond, so its configuration will not be updated"
             step = NextStep("Repair it, then write its configuration: ", Playbook("site"))
             yield warning(name, "load-balancers", found, step)
+
+
+def _route_for_join(request: RemovalRequest) -> Iterator[Finding]:
+    """Without local proxies, a node joins through the VIP."""
+    cluster, balancers = request.cluster, request.cluster.hosts_with(LB)
+    needs_vip = request.replacement and not cluster.has_local_proxies and any(one.is_node for one in request.machines)
+    if needs_vip and balancers and set(balancers) <= set(request.due) and not cluster.vip_responds:
+        found = f"{request.replacement} must join through the VIP, but no load balancer is left to serve it"
+        yield fatal("", "load-balancers", found, replace_first(balancers[0]))
 
 
 def _split_brain(request: RemovalRequest) -> Iterator[Finding]:
@@ -244,7 +254,9 @@ def _unreachable(request: RemovalRequest) -> Iterator[Finding]:
         step = NextStep("Make a remaining control plane reachable, ", AGAIN)
         yield fatal("", "unreachable", "Ansible cannot log in to any remaining machine", step)
     for name, host in sorted(request.cluster.hosts.items()):
-        if name not in (*request.names, request.replacement) and host.facts is None:
+        if name in request.due:
+            yield warning(name, "due", "it is also out of service", "Nothing for this run, which leaves it alone")
+        elif name not in (*request.names, request.replacement) and host.facts is None:
             found = f"its facts could not be read: {host.problem}"
             yield warning(
                 name, "unreachable", found, "This run can continue. Afterwards, make it reachable or remove it too"
@@ -332,6 +344,7 @@ CHECKS: tuple[Callable[[RemovalRequest], Iterator[Finding]], ...] = (
     _only_control_plane,
     _endpoint,
     _load_balancers,
+    _route_for_join,
     _foreign_vip,
     _split_brain,
     _etcd,

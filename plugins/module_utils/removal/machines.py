@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from ..common.next_steps import NextStep, Rerun
 from ..etcd.cluster_status import EtcdStatus, peer_url
 from ..etcd.quorum import Cluster, Member
+from ..host.stopped_pods import HOLD
 from ..kube.node_heartbeat import is_served
 from ..site import evidence
 from ..site.facts import NodeInfo
@@ -126,6 +127,7 @@ class ClusterFacts:
     foreign_balancers: tuple[str, ...] = ()
     # The control plane whose name or address is the API endpoint, or "".
     endpoint_host: str = ""
+    has_local_proxies: bool = False
 
     @property
     def has_external_etcd(self) -> bool:
@@ -176,6 +178,27 @@ def identify(cluster: ClusterFacts, name: str) -> MachineToRemove:
     machine = replace(machine, has_etcd_service=ETCD in roles and CONTROL_PLANE not in roles)
     state, reason = _state(cluster, host, machine)
     return replace(machine, state=state, reason=reason)
+
+
+def awaits_replacement(cluster: ClusterFacts, name: str) -> bool:
+    """Whether the machine is out of service until it is replaced: it is lost, fresh, or fenced by a recovery.
+
+    A dead etcd member does not count. No recovery has given it up, and it still weighs on the quorum.
+    """
+    host, machine = cluster.hosts[name], identify(cluster, name)
+    may_be_member = not cluster.etcd.has_quorum and not host.roles.isdisjoint({CONTROL_PLANE, ETCD})
+    if (machine.member or may_be_member) and machine.state != LOST:
+        return False
+    if host.facts is None or machine.state == UNCLEAR:
+        return machine.state != UNCLEAR
+    facts = host.facts.kubernetes
+    if machine.has_etcd_service:
+        return facts.etcd_data != "present"
+    if not machine.is_node:
+        # A load balancer whose services are only stopped still has its configuration.
+        return machine.state != ALIVE and not host.facts.origin.haproxy.serves_vip
+    is_fenced = facts.stopped_pods.cause == HOLD and not facts.runs_api and not cluster.has_external_etcd
+    return is_fenced or not evidence.traces(facts)
 
 
 def resume_replacement(cluster: ClusterFacts, machine: MachineToRemove, replace_working: bool) -> MachineToRemove:

@@ -60,6 +60,7 @@ class RemovalInputs:
     confirm_no_tolerance: bool = False
     confirm_local_volumes: bool = False
     replace_working: bool = False
+    has_local_proxies: bool = False
 
 
 @dataclass(frozen=True)
@@ -187,6 +188,7 @@ def parse_cluster(inputs: RemovalInputs) -> ClusterFacts:
         vip_responds=inputs.vip_responds,
         foreign_balancers=tuple(foreign_balancers({node.name: node for node in facts}, inputs.vip)),
         endpoint_host=endpoint_host(inputs.vip, addresses, resolved_on(facts)),
+        has_local_proxies=inputs.has_local_proxies,
     )
 
 

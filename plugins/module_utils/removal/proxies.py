@@ -28,7 +28,7 @@ def proxy_inputs(request: RemovalRequest, turn: str, proxies: Sequence[str]) -> 
     planners = [*reachable_hosts(request), *([request.replacement] if joins_first(request) else [])]
     if not (leaving and proxies and planners):
         return {}
-    others = {*request.names, request.replacement, *request.staying(LB)}
+    others = {*request.names, request.replacement, *request.staying(LB), *request.due}
     nodes = [name for name in proxies if name not in others]
     read = [planners[0], *(name for name in nodes if not _has_failed(request, name))]
     # site has planned the join by then, with these backends. The machine is dead, so it gets no connections anyway.

@@ -6,13 +6,14 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import cached_property
 
 from ..common.host_choice import best_host
 from ..etcd.cluster_status import peer_url
 from ..etcd.membership_plan import MembershipPlan, plan_steps, refused_plan, removal_steps
 from ..etcd.quorum import Cluster, Member, check_add_learner
 from ..site.inputs import CONTROL_PLANE, ETCD, LB
-from .machines import ALIVE, SERVING, ClusterFacts, HostStatus, MachineToRemove, member_of
+from .machines import ALIVE, SERVING, ClusterFacts, HostStatus, MachineToRemove, awaits_replacement, member_of
 
 
 @dataclass(frozen=True)
@@ -39,6 +40,12 @@ class RemovalRequest:
     def is_done(self) -> bool:
         """Whether a machine that keeps its name is already back in service."""
         return [machine.state for machine in self.machines] == [SERVING]
+
+    @cached_property
+    def due(self) -> tuple[str, ...]:
+        """The other machines that await their replacement. This run neither needs nor changes them."""
+        others = (name for name in self.cluster.hosts if name not in {*self.names, self.replacement})
+        return tuple(name for name in others if awaits_replacement(self.cluster, name))
 
     def staying(self, role: str) -> tuple[str, ...]:
         """The remaining hosts with this role. The replacement has not joined yet, so it is not included."""
@@ -112,4 +119,4 @@ def etcd_reader(request: RemovalRequest) -> str:
 def reachable_hosts(request: RemovalRequest) -> list[str]:
     """The remaining hosts that respond. Control planes come first, because the first host runs cluster-wide tasks."""
     staying = [name for role in (CONTROL_PLANE, LB, ETCD) for name in request.staying(role)]
-    return [name for name in staying if request.host(name).facts]
+    return [name for name in staying if request.host(name).facts and name not in request.due]

@@ -29,6 +29,7 @@ class RemovalSchedule:
             "members": self._members(planned["groups"]),
             "names": list(names),
             "retired": ",".join(self._retired),
+            "due": list(self.plan.request.due),
             "silenced": list(dict.fromkeys(filter(None, [*names, self.inputs.replacement]))),
             "monitors": self._staying_monitors,
             "backup_peers": self._backup_peers(),
@@ -79,8 +80,9 @@ class RemovalSchedule:
         if self.check_mode:
             return entries(join_checks)
         inventory = {GROUP_NAMES[role]: names for role, names in self.inputs.groups.items()}
+        staying = staying_scope(inventory, self._retired, replacement)
         groups = {
-            "kube_removal_report": staying_scope(inventory, self._retired, replacement),
+            "kube_removal_report": [name for name in staying if name not in self.plan.request.due],
             "kube_removal_monitors": self._staying_monitors,
         }
         if replacement:

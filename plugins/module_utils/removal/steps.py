@@ -177,7 +177,7 @@ def _balancers_to_configure(request: RemovalRequest) -> list[str]:
     """Load balancers whose configuration still lists a removed machine."""
     if not any(machine.is_control_plane or machine.is_load_balancer for machine in request.machines):
         return []
-    return [name for name in request.staying(LB) if request.host(name).facts]
+    return [name for name in request.staying(LB) if name in reachable_hosts(request)]
 
 
 def _outdated_control_planes(request: RemovalRequest) -> list[str]:
@@ -202,12 +202,13 @@ def _hosts_to_verify(request: RemovalRequest) -> list[str]:
 def _hosts_for_join(request: RemovalRequest) -> list[str]:
     if not request.replacement:
         return []
+    usable = {request.replacement, *reachable_hosts(request)}
     groups = {
-        GROUP_NAMES[role]: [
-            name for name in request.cluster.hosts_with(role) if name == request.replacement or request.host(name).facts
-        ]
+        GROUP_NAMES[role]: [name for name in request.cluster.hosts_with(role) if name in usable]
         for role in (CONTROL_PLANE, LB, ETCD)
     }
+    # The first one supplies the CA.
+    groups[GROUP_NAMES[CONTROL_PLANE]].sort(key=lambda name: name not in request.cluster.live_apis)
     return join_scope(groups, [request.replacement], () if request.replaces_itself else request.names)
 
 

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 from ..common.next_steps import NextStep, Playbook
@@ -18,6 +18,7 @@ class InventoryHosts:
     etcd: tuple[str, ...]
     control_planes: tuple[str, ...]
     workers: tuple[str, ...] = ()
+    balancers: tuple[str, ...] = ()
 
     @property
     def etcd_machines(self) -> tuple[str, ...]:
@@ -45,7 +46,9 @@ def recover_groups(
         "kube_recover_survivor": () if plan.finishes else (plan.survivor,),
         "kube_recover_kubelet": (*planes, *inventory.workers),
         "kube_recover_serve": planes,
-        "kube_recover_aside": tuple(name for name in plan.fence if name in inventory.etcd_machines),
+        "kube_recover_aside": tuple(
+            name for name in plan.fence if name in inventory.etcd_machines and name in reachable
+        ),
     }
 
 
@@ -71,18 +74,33 @@ def group_members(groups: Mapping[str, Sequence[str]]) -> list[dict[str, str]]:
     return [{"name": name, "group": group} for group, names in groups.items() for name in names]
 
 
-def after_recovery(plan: RecoverPlan, inventory: InventoryHosts) -> list[str]:
-    """The commands to run next, in this order."""
-    if inventory.etcd_machines:
-        return [NextStep(Playbook("scale_etcd"))]
-    return [NextStep(Playbook("replace_node", nodes=name)) for name in inventory.control_planes if name in plan.others]
+def _rebuild(inventory: InventoryHosts, missing: Collection[str], fenced: Collection[str] = ()) -> list[str]:
+    """The commands that bring these machines back. Each works while the later ones are still due.
+
+    Load balancers come first, because nodes may need the VIP to join. Fenced control planes need no new machine, so
+    they come before the lost ones. Workers come last, because etcd's redundancy is more urgent.
+    """
+    lost_balancers = [name for name in inventory.balancers if name not in fenced]
+    planes = sorted(inventory.control_planes, key=lambda name: name not in fenced)
+    first = [name for name in dict.fromkeys([*lost_balancers, *planes]) if name not in inventory.etcd_machines]
+    last = [name for name in inventory.workers if name not in first]
+
+    def replace(names: Sequence[str]) -> list[str]:
+        return [NextStep(Playbook("replace_node", nodes=name)) for name in names if name in missing]
+
+    scale = [NextStep(Playbook("scale_etcd"))] if set(missing) & set(inventory.etcd_machines) else []
+    return [*replace(first), *scale, *replace(last)]
+
+
+def after_recovery(
+    plan: RecoverPlan, inventory: InventoryHosts, lost: Sequence[str] = (), installed: Sequence[str] | None = None
+) -> list[str]:
+    """The commands to run next, in this order. installed: the hosts that respond and are not fresh."""
+    gone = set() if installed is None else set(inventory.control_planes).difference(installed)
+    return _rebuild(inventory, {*plan.others, *lost, *gone}, set(plan.fence).intersection(installed or ()))
 
 
 def after_restore(plan: RestorePlan, inventory: InventoryHosts, lost: Sequence[str]) -> list[str]:
     """The commands to run next, in this order."""
-    commands: list[str] = [NextStep(f"to add {name}: ", Playbook("site")) for name in plan.later]
-    commands += [
-        NextStep(Playbook("replace_node", nodes=name)) for name in sorted(set(lost) & set(inventory.control_planes))
-    ]
-    commands += [NextStep(Playbook("scale_etcd"))] if set(lost) & set(inventory.etcd_machines) else []
-    return commands or [NextStep(Playbook("verify"))]
+    gone = set(inventory.control_planes).difference(plan.serve) if plan.serve else set()
+    return _rebuild(inventory, {*plan.later, *lost, *gone}) or [NextStep(Playbook("verify"))]

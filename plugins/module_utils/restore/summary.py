@@ -13,7 +13,7 @@ from typing import Any
 
 from ..common.next_steps import CONTROLLER, NextStep, Shell
 
-NEXT = "Next, run these commands in order:"
+NEXT = "Next, run these commands in order. If a replacement machine is not ready yet, leave its command for later:"
 OLD_TOKENS = NextStep(
     "This cluster's keys have been rotated. If the snapshot is from before a rotation of the service "
     "account key, its token Secrets are no longer valid and have to be reissued: delete and recreate "

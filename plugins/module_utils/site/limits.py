@@ -36,6 +36,8 @@ class PreflightRules:
     restores: str = ""
     # The certificate of that cluster's CA, which is not on the host yet.
     restore_ca: str = ""
+    # Machines outside the run that await their replacement, which will configure them.
+    due: list[str] = field(default_factory=list)
     # A machine that will be removed and reset before it joins again. The checks assume that this has happened.
     replaced: str = ""
     # True for change_endpoint, which applies a new endpoint instead of refusing it.
@@ -60,5 +62,6 @@ RULES: dict[str, read.Reader] = {
     "restores": read.optional(read.text(read.DNS, "a host of kube_control_plane")),
     "restore_ca": str,
     "replaced": str,
+    "due": read.names,
     "changes_endpoint": read.truth,
 }

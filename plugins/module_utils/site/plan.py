@@ -73,6 +73,8 @@ class SitePlan:
     proxies: ProxyPlan = field(default_factory=ProxyPlan)
     # The other endpoint that the load balancers serve while change_endpoint is unfinished.
     second_endpoint: Mapping[str, Any] = field(default_factory=dict)
+    # Machines outside the run that await their replacement.
+    due: tuple[str, ...] = ()
     findings: tuple[Finding, ...] = ()
 
     def joins(self, host: str) -> bool:
@@ -94,6 +96,7 @@ class SitePlan:
             "prepared": list(self.prepared),
             "idle": list(self.idle),
             "joined": sorted(name for name in self.hosts if self.joins(name)),
+            "due": list(self.due),
             "resumes": list(self.resumes),
             **self.proxies.as_dict(),
             **self.etcd.as_dict(),
@@ -331,6 +334,7 @@ def plan_site(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> SitePlan:
         second_endpoint=second_endpoint(endpoint_change(nodes.values()), inputs.vip_host, inputs.api_port),
         node_ips={host.name: host.node_ip for host in inputs.hosts.values() if host.node_ip},
         extra=_extra_nodes(inputs, nodes),
+        due=tuple(inputs.rules.due),
         prepared=tuple(prepared),
         idle=tuple(name for name in prepared if plan.hosts.get(name) == KEEP and inputs.hosts[name].groups == {WORKER}),
         findings=plan.findings + etcd.findings + (*check_facts(inputs, nodes), *damage.check_etcd_ca(inputs, nodes)),

@@ -113,7 +113,7 @@ class SiteSchedule:
             "backups": configured.intersection(request.with_backups),
             "renewal_timer": configured.intersection(request.with_renewal_timer),
             "defrag_timer": configured.intersection(request.with_defrag_timer),
-            "monitored": monitored,
+            "monitored": monitored.difference(self._plan["due"]),
         }
 
     def _is_serving(self, name: str) -> bool:
@@ -139,7 +139,7 @@ class SiteSchedule:
         checked = {name for name, action in plan["hosts"].items() if action != UNREACHABLE}
         return {
             "local_proxy": proxies & self._in(PREPARE, *JOINING).union(plan["proxies_outdated"]),
-            "other_proxies": proxies - checked if self._in(JOIN_CONTROL_PLANE) else set(),
+            "other_proxies": proxies.difference(checked, plan["due"]) if self._in(JOIN_CONTROL_PLANE) else set(),
         }
 
     def _endpoint_checks(self, first: set[str], joining: set[str]) -> dict[str, set[str]]:

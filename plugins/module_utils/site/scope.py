@@ -55,15 +55,14 @@ def join_scope(groups: Groups, names: Sequence[str], without: Iterable[str] = ()
 def removal_scope(groups: Groups, names: Sequence[str], replacement: str = "") -> list[str]:
     """The hosts to check before these are removed: the hosts themselves, and those that the cluster depends on.
 
-    For workers a majority of the control planes is enough: if the cluster works, one of them responds.
+    To remove workers, the control planes are enough. After a recovery, any one of them may be the only one left.
     """
     planes, etcd = _members(groups, PLANES), _members(groups, ETCD)
     every = [*_members(groups, BALANCERS), *planes, *etcd]
     workers = [name for name in _members(groups, WORKERS) if name not in every]
     named = [name for name in (*names, replacement) if name in every or name in workers]
-    if named and set(filter(None, (*names, replacement))) <= set(workers):
-        # With an external etcd a single control plane may be the only one that works.
-        every = planes if set(etcd) - set(planes) else planes[: len(planes) // 2 + 1]
+    if named and not replacement and set(names) <= set(workers):
+        every = planes
     return list(dict.fromkeys([*every, *named]))
 
 

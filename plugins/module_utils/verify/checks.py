@@ -67,6 +67,7 @@ class ExpectedCluster:
     concerned: tuple[str, ...] = ()  # nodes that this run has changed, besides the control planes; empty for all
     pod_network: bool = True  # False if the user installs the CNI later
     addons: Mapping[str, Sequence[str]] = field(default_factory=dict)  # API paths that must respond
+    due: tuple[str, ...] = ()  # machines that await their replacement, and are not among the nodes
 
     @property
     def nodes(self) -> tuple[str, ...]:

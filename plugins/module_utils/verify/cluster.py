@@ -31,7 +31,7 @@ from .checks import (
     has_failed,
 )
 from .cloud import CLOUD_CHECK, blocks_dns, check_cloud_provider
-from .dns import PODS, check_dns
+from .dns import PODS, check_dns, excuse_stranded_dns
 from .kubelet_csr import CSRS, check_serving_certificates
 from .last_drill import CONFIG_MAP, check_last_drill, parse_history
 from .leftovers import check_leases, fail_removed
@@ -81,7 +81,7 @@ class ClusterChecks:
     def run_checks(self, elapsed: float) -> list[Row]:
         try:
             api = self.connect()
-            node_objects = api.list("/api/v1/nodes")
+            node_objects = self._without_due(api.list("/api/v1/nodes"))
             self.nodes = tuple(map(read_node, node_objects))
             tokens = [parse_token(raw) for raw in api.list(TOKENS)]
             certs = _find(api, CERTS) is not None
@@ -91,7 +91,7 @@ class ClusterChecks:
             if not self.report_addons:
                 self.has_addons = bool(deployments or api.get(ANY_RECORD).get("items"))
             dns = api.list(PODS)
-            leases = [str(raw["metadata"]["name"]) for raw in api.list(LEASES)]
+            leases = [str(raw["metadata"]["name"]) for raw in self._without_due(api.list(LEASES))]
         except (ApiError, UnreachableError) as exc:
             step = exc.next_step or "Check the API servers and the load balancers"
             row = Row("api", exc.where or "cluster", "fail", f"{exc.what}: {exc.found}", step, SHORT_PATIENCE_SECONDS)
@@ -100,13 +100,27 @@ class ClusterChecks:
         rows = fail_removed(rows + check_leases(leases, [node.name for node in self.nodes]), self.expected.absent)
         rows += check_serving_certificates(requests, self.expected.nodes)
         rows += check_cloud_provider(self._own_nodes(), dns)
-        rows += [] if blocks_dns(self._own_nodes(), dns) else self._probes(elapsed)
+        rows += (
+            []
+            if blocks_dns(self._own_nodes(), dns)
+            else excuse_stranded_dns(self._probes(elapsed), dns, self._lost_nodes())
+        )
         rows += self.diagnose(node_objects)
         rows += check_dns(dns, self._own_nodes())
         rows += check_addons(self.expected.addons, deployments, self._ask) if self.report_addons else []
         rows += check_webhooks(api.get)
         rows += check_last_drill(drills, self.now())
         return rows + check_tokens(tokens, self.now()) + check_certs_secret(certs)
+
+    def _without_due(self, objects: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
+        return [raw for raw in objects if raw["metadata"]["name"] not in self.expected.due]
+
+    def _other_workers_down(self) -> set[str]:
+        return {node.name for node in self.nodes if not node.ready}.intersection(self.expected.others)
+
+    def _lost_nodes(self) -> set[str]:
+        """Empty unless a replacement is still due. Workers may have been lost together with those machines."""
+        return self._other_workers_down().union(self.expected.due) if self.expected.due else set()
 
     def _apis(self) -> list[Row]:
         addresses = {node.name: node.address for node in self.nodes if node.name in self.expected.control_planes}
@@ -132,7 +146,8 @@ class ClusterChecks:
 
     def _probes(self, elapsed: float) -> list[Row]:
         # Other nodes, such as virtual or Windows nodes, may be unable to run the pod.
-        own = self._own_nodes()
+        down = self._other_workers_down()
+        own = [node for node in self._own_nodes() if node.name not in down]
         without_network = not self.expected.pod_network and any(lacks_network(node.reason) for node in own)
         if self.probe is None or not self.sample or without_network:
             return []

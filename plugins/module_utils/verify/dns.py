@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from ..common.log_lines import last_errors
@@ -37,6 +38,21 @@ def check_dns(pods: Sequence[Mapping[str, Any]], nodes: Sequence[Node]) -> list[
         return []
     found = f"all {len(replicas(pods))} pods run on {node}: if this node fails, DNS is down for minutes"
     return [Row("dns", "CoreDNS", "warn", found, NextStep("Spread them: ", RESTART_DNS))]
+
+
+def excuse_stranded_dns(rows: Sequence[Row], pods: Sequence[Mapping[str, Any]], lost: Collection[str]) -> list[Row]:
+    """Kubernetes moves the pods of a lost node only after five minutes, or when its replacement deletes the Node."""
+    nodes = {str((pod.get("spec") or {}).get("nodeName") or "") for pod in replicas(pods)}
+    if not nodes or not nodes.issubset(lost):
+        return list(rows)
+    found = f"all CoreDNS pods are on {names(sorted(nodes))}, which must still be replaced"
+    step = NextStep("To move them now: ", RESTART_DNS)
+    return [
+        replace(row, status="warn", found=found, next_step=step, patience=0.0)
+        if row.check == "dns" and row.status == "fail"
+        else row
+        for row in rows
+    ]
 
 
 def check_forwarding(log: str) -> list[Row]:

@@ -10,6 +10,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import peer_url
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.data_dir_plan import NONE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import HostKeys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_facts import EtcdHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_facts import RestoreHost
@@ -26,6 +27,14 @@ def data_result(options: Mapping[str, Any], variables: Mapping[str, Any]) -> dic
 def etcd_result(options: Mapping[str, Any], variables: Mapping[str, Any]) -> dict[str, Any]:
     """The host's result of etcd_info."""
     return dict((plain(variables.get(options["etcd_register"]) or {})).get("etcd") or {})
+
+
+def is_fresh(data: Mapping[str, Any]) -> bool:
+    """Whether the host responds, but has neither etcd data nor anything that could be started or stopped."""
+    etcd = data.get("etcd")
+    if etcd is None or (data.get("pods") or {}).get("known") or data.get("service"):
+        return False
+    return not (etcd.get("data") or etcd.get("runs") or etcd.get("damage")) and (etcd.get("phase") or NONE) == NONE
 
 
 def held_pods(options: Mapping[str, Any], variables: Mapping[str, Any]) -> list[str]:

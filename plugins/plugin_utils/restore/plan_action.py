@@ -33,13 +33,18 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import RESTORE_ETCD, RESTORE_HOST
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import control_plane_keys, data_result
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import (
+    control_plane_keys,
+    data_result,
+    is_fresh,
+)
 
 NAMES: dict[str, Any] = {"type": "list", "elements": "str"}
 SHARED_OPTIONS: dict[str, Any] = {
     "hosts": {**NAMES, "required": True},
     "control_planes": {**NAMES, "required": True},
     "workers": {**NAMES, "default": []},
+    "balancers": {**NAMES, "default": []},
     "addresses": {"type": "dict", "required": True},
     "lost": {"type": "raw", "default": []},
     "acknowledge": {"type": "str", "default": ""},
@@ -171,4 +176,17 @@ class InPlacePlanAction(StepAction):
 
 
 def inventory_hosts(options: Mapping[str, Any]) -> InventoryHosts:
-    return InventoryHosts(tuple(options["hosts"]), tuple(options["control_planes"]), tuple(options["workers"]))
+    return InventoryHosts(
+        *(tuple(options.get(name, ())) for name in ("hosts", "control_planes", "workers", "balancers"))
+    )
+
+
+def lost_to_prove(options: Mapping[str, Any], hostvars: Mapping[str, Any], fenced: Sequence[str]) -> tuple[str, ...]:
+    """The names in `lost` that the plan checks. fenced: the hosts that the playbook must stop or find down.
+
+    Other machines of the inventory have no etcd data, and neither has a replacement that is already running.
+    """
+    inventory = inventory_hosts(options)
+    others = {*inventory.control_planes, *inventory.workers, *inventory.balancers}.difference(fenced)
+    fresh = {name for name in fenced if is_fresh(data_result(options, hostvars[name]))}
+    return tuple(name for name in options["lost"] if name not in others | fresh)

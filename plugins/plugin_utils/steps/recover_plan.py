@@ -12,6 +12,7 @@ plane has an encryption key that the snapshot needs.
 
 Options:
     workers: Names of the workers. Their kubelets are restarted.
+    balancers: Names of the load balancers.
     lost: Unreachable hosts that you confirm are permanently lost.
     etcd_register: Name under which the etcd hosts registered `etcd_info`.
     hosts: Names of all etcd hosts.
@@ -50,12 +51,14 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_result
     etcd_host,
     held_pods,
     hosts_without_result,
+    is_fresh,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action import (
     InPlacePlanAction,
     extra_options,
     format_plan,
     inventory_hosts,
+    lost_to_prove,
     new_token,
     with_credentials,
     with_keys,
@@ -85,16 +88,16 @@ class Step(InPlacePlanAction):
 
     def plan(self, options: Mapping[str, Any], hostvars: Mapping[str, Any], *, effects: bool) -> tuple[Any, str]:
         inventory = inventory_hosts(options)
-        request = RecoverRequest(
-            options["survivor"], options["snapshot"], tuple(options["lost"]), options["acknowledge"]
-        )
+        lost = lost_to_prove(options, hostvars, inventory.etcd)
+        request = RecoverRequest(options["survivor"], options["snapshot"], lost, options["acknowledge"])
         names = (*inventory.control_planes, *inventory.etcd_machines)
         results = {name: data_result(options, hostvars[name]) for name in names}
         stopped = {name: held_pods(options, hostvars[name]) for name in inventory.control_planes}
         hosts, now = etcd_hosts(options, hostvars), time.time()
         is_recorded = any(RESTORE.name in result.get("unfinished", ()) for result in results.values())
         plan = plan_recovery(hosts, request, now, stopped, new_token(options, now), is_recorded=is_recorded)
-        reachable = [name for name, result in results.items() if "etcd" in result]
+        # A replacement that is already running has nothing to stop or start.
+        reachable = [name for name, result in results.items() if "etcd" in result and not is_fresh(result)]
         snapshot = next((host.snapshot for host in hosts if host.name == plan.survivor and not plan.finishes), {})
         serving = play_groups.serving(plan, inventory, reachable)
         if plan.survivor or plan.refusals:
@@ -108,6 +111,6 @@ class Step(InPlacePlanAction):
             "dead_control_planes": [name for name in inventory.control_planes if name in plan.others],
             "groups": play_groups.recover_groups(plan, inventory, reachable, tuple(keys.additions)),
             "added_keys": keys.as_dict(),
-            "next": play_groups.after_recovery(plan, inventory) + keys.next_steps(),
+            "next": play_groups.after_recovery(plan, inventory, options["lost"], reachable) + keys.next_steps(),
         }
-        return result, plan_text(plan, request, effects=effects, **extra_options(options))
+        return result, plan_text(plan, request, effects=effects, lost_nodes=options["lost"], **extra_options(options))

@@ -52,7 +52,7 @@ Results:
         the same name, and `silenced` the machines whose alerts are silenced. `monitors` and `backup_peers` are the
         remaining hosts to reconfigure. `balancers_to_drain` maps each machine to the load balancers that must stop
         sending requests to it. `removed_before_prepare` and `removed_before_join` name the old machine if it is gone by
-        that stage.
+        that stage. `due` lists the other machines that await their replacement.
     proxies: The option of `removal_proxies`. Empty unless a control plane leaves a cluster with local proxies.
     findings: All findings, each with host, check, level (fatal or warning), found and next_step.
 """
@@ -152,6 +152,7 @@ def inputs_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Remova
         confirm_no_tolerance=options["confirm_no_tolerance"],
         confirm_local_volumes=options["confirm_local_volumes"],
         replace_working=options["replace_working"],
+        has_local_proxies=bool(options["local_proxies"]),
     )
 
 

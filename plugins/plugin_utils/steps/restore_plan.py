@@ -15,6 +15,7 @@ snapshot needs.
 
 Options:
     workers: Names of the workers. Their kubelets are restarted.
+    balancers: Names of the load balancers.
     lost: Unreachable hosts that you confirm are permanently lost.
     etcd_register: Name under which the etcd hosts registered `etcd_info`.
     hosts: Names of all etcd hosts.
@@ -58,6 +59,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action
     extra_options,
     format_plan,
     inventory_hosts,
+    lost_to_prove,
     new_token,
     with_credentials,
     with_keys,
@@ -90,8 +92,9 @@ class Step(InPlacePlanAction):
 
     def plan(self, options: Mapping[str, Any], hostvars: Mapping[str, Any], *, effects: bool) -> tuple[Any, str]:
         inventory, lost = inventory_hosts(options), tuple(options["lost"])
+        checked = lost_to_prove(options, hostvars, (*inventory.etcd, *inventory.control_planes))
         request = RestoreRequest(
-            options["snapshot"], options["snapshot_host"], lost, options["acknowledge"], options["cluster"]
+            options["snapshot"], options["snapshot_host"], checked, options["acknowledge"], options["cluster"]
         )
         # Read the clock before the file, which can take minutes: it is compared with the times that the hosts reported.
         now = time.time()
@@ -112,4 +115,4 @@ class Step(InPlacePlanAction):
             "added_keys": keys.as_dict(),
             "next": play_groups.after_restore(plan, inventory, lost) + keys.next_steps(),
         }
-        return result, plan_text(plan, request, effects=effects, **extra_options(options))
+        return result, plan_text(plan, request, effects=effects, lost_nodes=lost, **extra_options(options))

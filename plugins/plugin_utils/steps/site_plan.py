@@ -38,6 +38,7 @@ Results:
         prepared: Hosts that have everything that `site` prepares, with the current inputs.
         idle: Hosts in `prepared` that are only workers and have already joined. There is nothing to do on them.
         joined: Hosts that join in this run.
+        due: Machines outside the run that await their replacement.
         resumes: Control planes whose join was interrupted after etcd had started there, and is continued.
         topology: `stacked`, or `external` if etcd has dedicated machines.
         etcd: The action for each external etcd machine (bootstrap, join, keep, leave, gone or unreachable).

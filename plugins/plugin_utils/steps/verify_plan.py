@@ -12,6 +12,7 @@ Options:
     image_repository: The registry that has the image of the probe pods.
     cni: The pod network.
     joined: Nodes that have just joined.
+    due: Machines that await their replacement. For a playbook that imports `site`, they follow from its plan.
     scope: The hosts of a run that concerns only some machines. Such a run does not check the backups.
     imported: Whether another playbook ends with this one.
     read_hosts: The hosts that were read again, if that playbook has chosen them.
@@ -19,6 +20,8 @@ Options:
 Results:
     diagnosis: `full`, or `advisory` at the end of another playbook, or `none` if that has changed no host.
     version: The version to expect.
+    due: The machines that are not checked, because they await their replacement.
+    vip_url: The URL of the VIP. Empty if there is none, or if all its load balancers are in `due`.
     image: The default image of the probe pods.
     timeout: The default number of seconds to wait for the cluster to settle.
     etcd: The state of etcd as the plan of this run has read it, empty if it must be read again.
@@ -39,8 +42,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.probe_imag
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.causes import ADVISORY, FULL, NONE
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import LATEST_FACTS, SITE_PLAN
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
+    LATEST_FACTS,
+    PLAYBOOK_OPTIONS,
+    SITE_PLAN,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.etcd_status import etcd_from_plan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import due_after_site, vip_to_check
 
 SPEC: dict[str, Any] = {
     "cluster": {"type": "dict", "required": True},
@@ -51,6 +59,7 @@ SPEC: dict[str, Any] = {
     "image_repository": {"type": "str", "required": True},
     "cni": {"type": "str", "required": True},
     "joined": {"type": "list", "elements": "str", "default": []},
+    "due": {"type": "list", "elements": "str"},
     "scope": {"type": "list", "elements": "str", "default": []},
 }
 
@@ -94,17 +103,25 @@ class Step(PlanAction):
         running = running_version(layout["control_planes"], hostvars) if options["running_version"] else ""
         version = running or options["version"]
         etcd = etcd_from_plan(layout["etcd_hosts"], hostvars, task_vars["groups"])
+        due = options["due"]
+        if due is None:
+            playbook = result_of(task_vars, [PLAYBOOK_OPTIONS]).get("playbook", "")
+            due = due_after_site(playbook, result_of(task_vars, [SITE_PLAN]).get("plan") or {}, layout)
         return {
             "version": version,
+            "due": due,
+            "vip_url": vip_to_check(layout, due),
             "diagnosis": diagnosis_depth(options["read_hosts"], imported=options["imported"]),
             "image": probe_image(options["image_repository"], version),
             "timeout": CILIUM_SETTLE_SECONDS if options["cni"] == "cilium" and options["joined"] else SETTLE_SECONDS,
             "etcd": etcd,
-            "etcd_host": "" if etcd else etcd_host(layout["etcd_hosts"], task_vars),
+            "etcd_host": ""
+            if etcd
+            else etcd_host([name for name in layout["etcd_hosts"] if name not in due], task_vars),
             "etcd_machines": [name for name in layout["etcd_machines"] if name in layout["etcd_hosts"]],
             "backup_hosts": [
                 name
                 for name in (() if options["scope"] else layout["backups"])
-                if boolean(hostvars[name].get("etcd_backup_enabled", False), strict=False)
+                if name not in due and boolean(hostvars[name].get("etcd_backup_enabled", False), strict=False)
             ],
         }

@@ -14,6 +14,7 @@ Options:
     balancers: Names of the hosts with HAProxy and keepalived. Empty if another load balancer has the VIP.
     absent: Names of machines that were removed. What they left behind is a failure, other leftovers are a warning.
     joined: Names of the nodes that the run has joined.
+    due: Names of machines that await their replacement. Each gets one warning instead of its checks.
     balancer_register: Name of the variable with the registered result of `lb_backend` on load balancers.
     backup_register: Name of the variable with the registered result of `etcd_backup` on backup hosts.
     etcd_members: Names of the expected etcd members.
@@ -89,6 +90,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.guard_switch import wants_eviction_guard
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import (
     ClosingRun,
+    excuse_due,
     excuse_unfinished,
     excuse_unmanaged,
 )
@@ -105,6 +107,7 @@ SPEC: dict[str, Any] = {
     "balancers": {"type": "list", "elements": "str", "default": []},
     "absent": {"type": "list", "elements": "str", "default": []},
     "joined": {"type": "list", "elements": "str", "default": []},
+    "due": {"type": "list", "elements": "str", "default": []},
     "balancer_register": {"type": "str", "default": VERIFY_BALANCER},
     "backup_register": {"type": "str", "default": BACKUP_STATUS},
     "etcd_machines": {"type": "list", "elements": "str", "default": []},
@@ -177,11 +180,13 @@ def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dic
     """All rows, and notes about what was not checked. Pass the rows through causes_first before they are shown."""
     cluster, etcd, addons = args["cluster"], args["etcd"], args.get("addons") or {}
     joined = {node["name"] for node in cluster.get("nodes") or ()}
+    due = args.get("due") or ()
+    expected_members = [name for name in args["etcd_members"] if name not in due]
     rows = check_hosts(hosts) + check_stopped_pods(hosts) + check_services(hosts, joined, args["etcd_members"])
     rows += check_eviction_guard(hosts) + check_vip(hosts, args["vip"])
     rows += check_backends(args.get("backends") or {}, args["control_planes"])
     if etcd.get("etcd"):
-        rows += fail_removed(check_etcd(etcd["etcd"], args["etcd_members"]), args.get("absent") or ())
+        rows += fail_removed(check_etcd(etcd["etcd"], expected_members), args.get("absent") or ())
     else:
         rows.append(_failed_call("etcd", etcd, "Check the logs of the etcd members"))
     rows += check_etcd_start(hosts.results, args["etcd_members"], etcd.get("etcd") or {})
@@ -199,7 +204,7 @@ def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dic
     returned = [row for result in (cluster, addons) for row in result.get("rows") or []]
     listed += [with_kubelet_log({**row, **{key: str(row[key]) for key in COLUMNS}}, hosts) for row in returned]
     expected = dict.fromkeys((*hosts.nodes, *hosts.balancers, *hosts.etcd))
-    unchecked = [name for name in expected if name not in hosts.results]
+    unchecked = [name for name in expected if name not in hosts.results and name not in due]
     notes = [str(note) for result in (cluster, addons) for note in result.get("notes") or []]
     if unchecked:
         notes.append(f"hosts not checked, because this run was limited: {names(unchecked)}")
@@ -271,9 +276,8 @@ class Step(ReportStep):
     SPEC = SPEC
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        results, errors = collect_nodes(
-            task_vars["ansible_play_hosts_all"], task_vars["hostvars"], options["node_register"]
-        )
+        checked = [name for name in task_vars["ansible_play_hosts_all"] if name not in options["due"]]
+        results, errors = collect_nodes(checked, task_vars["hostvars"], options["node_register"])
         nodes = tuple(dict.fromkeys((*options["control_planes"], *options["workers"])))
         machines = tuple(options["etcd_machines"])
         options["backends"] = registered(options["balancers"], task_vars["hostvars"], options["balancer_register"])
@@ -283,7 +287,7 @@ class Step(ReportStep):
         guarded = wants_eviction_guard(options["control_planes"], task_vars["hostvars"])
         hosts = HostResults(results, nodes, tuple(options["balancers"]), errors, machines, clocks, guarded)
         rows, notes = check_cluster(options, with_local_proxies(hosts, options["layout"], options["read_hosts"]))
-        rows += check_addresses(nodes, results, task_vars)
+        rows = excuse_due(rows + check_addresses(nodes, results, task_vars), options["due"], machines)
         if options["diagnosis"] != causes.FULL:
             run = ClosingRun(_playbook(task_vars), list(results), options["joined"])
             rows = excuse_unfinished(rows, run, find_unfinished(results))

@@ -10,9 +10,14 @@ from dataclasses import dataclass
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, Manual, NextStep, Playbook
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import client_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import Unfinished
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.etcd_actions import JOIN, UNREACHABLE
 
 Result = Mapping[str, Any]
+DUE = "still due"
 # upgrade is responsible for the versions, and a drill needs a cluster without any failure.
 STRICT = ("verify", "upgrade", "drill")
 # An operation with one of these records has taken its host out of service.
@@ -62,6 +67,41 @@ def excuse_unfinished(
         else dict(row)
         for row in rows
     ]
+
+
+def due_after_site(playbook: str, plan: Result, layout: Result) -> list[str]:
+    """The machines that were already down when restore_cluster began, or when scale_etcd began to add members.
+
+    plan: the result of site_plan. A host whose etcd member or API server exists is not among them.
+    """
+    if playbook not in ("restore_cluster", "scale_etcd") or not plan:
+        return []
+    members = {name for name in layout["etcd_hosts"] if client_url(layout["addresses"][name]) in plan["etcd_endpoints"]}
+    is_growing = JOIN in plan["etcd"].values() or not members.issuperset(layout["etcd_machines"])
+    if playbook == "scale_etcd" and (layout["etcd_leaving"] or not is_growing):
+        return []
+    needed = {*members, *plan["live"], *([] if layout["external_etcd"] else layout["control_planes"])}
+    return [name for name, action in plan["hosts"].items() if action == UNREACHABLE and name not in needed]
+
+
+def vip_to_check(layout: Result, due: Collection[str]) -> str:
+    """The VIP's URL, unless the nodes can do without it and all its load balancers await their replacement."""
+    balancers = set(layout["load_balancers"])
+    return "" if layout["local_proxy_url"] and balancers and balancers.issubset(due) else str(layout["vip_url"])
+
+
+def _due_row(name: str, *, is_etcd_machine: bool) -> Row:
+    command = Playbook("scale_etcd") if is_etcd_machine else Playbook("replace_node", nodes=name)
+    step = NextStep(Manual("Once a machine is running in its place", name), ": ", command)
+    if not is_etcd_machine:
+        step = NextStep(step, OR, ". If it was never lost, ", Manual("start it", name), " and run ", Playbook("site"))
+    return Row(DUE, name, "warn", "it is out of service, and was not checked", step)
+
+
+def excuse_due(rows: Sequence[Result], due: Collection[str], etcd_machines: Collection[str]) -> list[dict[str, Any]]:
+    """Replace all rows about a machine that awaits its replacement with one that names the command."""
+    others = [dict(row) for row in rows if row["subject"] not in due]
+    return others + [_due_row(name, is_etcd_machine=name in etcd_machines).result() for name in due]
 
 
 def excuse_unmanaged(rows: Sequence[Result], playbook: str, *, has_balancers: bool) -> list[dict[str, Any]]:

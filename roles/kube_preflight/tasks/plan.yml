@@ -50,6 +50,7 @@
         allow_unsupported_os: "{{ kube_preflight_allow_unsupported_os }}"
         etcd_remove: "{{ kube_preflight_etcd_remove }}"
         replaced: "{{ kube_preflight_replaced }}"
+        due: "{{ __kube_preflight_due | default([]) }}"
         changes_endpoint: "{{ kube_preflight_changes_endpoint }}"
         restores: "{{ kube_preflight_restores }}"
         restore_ca: "{{ kube_preflight_restore_ca }}"

@@ -85,8 +85,9 @@ def _remove(run: Run, removal: dict[str, Any], turn: str) -> None:
 
 
 def remove_node(run: Run) -> None:
-    _remove(run, _plan(run, run.option("nodes").split(","), ""), "first")
-    verify(run, run.scheduled.get("kube_removal_report", []))
+    removal = _plan(run, run.option("nodes").split(","), "")
+    _remove(run, removal, "first")
+    verify(run, run.scheduled.get("kube_removal_report", []), due=removal["schedule"]["due"])
 
 
 def replace_node(run: Run) -> None:
@@ -94,18 +95,19 @@ def replace_node(run: Run) -> None:
     new = run.option("replacement") or name
     removal, retired = _plan(run, [name], new), [] if new == name else [name]
     first, early = removal["schedule"]["removed_before_join"], removal["schedule"]["removed_before_prepare"]
+    due = removal["schedule"]["due"]
     run.derive_layout(retired)
     if hosts := run.hosts("kube_replace_check"):
-        site.plan(run, hosts, [new], removed_first=first, replaced=early)
+        site.plan(run, hosts, [new], removed_first=first, replaced=early, due=due)
     _remove(run, removal, "first")
     run.derive_layout(retired)
-    site.prepare(run, run.hosts("kube_replace_hosts"), [new], removed_first=first)
+    site.prepare(run, run.hosts("kube_replace_hosts"), [new], removed_first=first, due=due)
     _remove(run, removal, "middle")
     run.derive_layout(retired)
     site.apply(run)
     _remove(run, removal, "last")
     run.derive_layout(retired)
-    verify(run, run.scheduled.get("kube_removal_report", []))
+    verify(run, run.scheduled.get("kube_removal_report", []), due=due)
 
 
 def reset(run: Run) -> None:

@@ -32,6 +32,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.wal import 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.backup_files import extended_cas
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import restore_hosts
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import due_after_site
 from tests.model import modules
 from tests.model.drivers import reconcile, service, site
 from tests.model.drivers.backup import ETC
@@ -132,7 +133,9 @@ def _plan(run: Run, step: str, **arguments: Any) -> dict[str, Any]:
         "lost": run.option("lost_nodes"),
         "acknowledge": run.option("confirm"),
     }
-    result = run.step(step, **_examine(run), workers=run.layout.workers, **options, **arguments)
+    result = run.step(
+        step, **_examine(run), workers=run.layout.workers, balancers=run.layout.load_balancers, **options, **arguments
+    )
     plan: dict[str, Any] = result["plan"]
     run.schedule(result["members"])
     if plan["confirmation"] and not plan["confirmed"]:
@@ -306,4 +309,4 @@ def restore_cluster(run: Run) -> None:
         missing = {name: archive[name] for name in pki_archive.missing_files(archive, machine)}
         machine.put({f"{ETC}{name}": text for name, text in missing.items()}, "restore the PKI")
     site.apply(run, lambda machine: _recover_member(machine, plan.token, backup), _before_joins)
-    verify(run)
+    verify(run, due=due_after_site(run.playbook, run.registered[registers.SITE_PLAN]["plan"], run.layout.as_dict()))

@@ -27,6 +27,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule import SiteRequest, SiteSchedule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import join_scope
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import desired_settings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.later_stages import StageContext, etcd_members
 from tests.model import modules, objects
@@ -84,6 +85,7 @@ def plan(
     result = preflight.ask()
     require(result.findings)
     values = result.plan.as_dict()
+    run.registered[registers.SITE_PLAN] = {"plan": values}
     request = SiteRequest(new=new, restores=bool(rules.get("restores")))
     schedule = SiteSchedule(values, run.layout.as_dict(), preflight.nodes, request)
     context = StageContext(run.hostvars, run.groups, plan=values, replaced=removed_first)

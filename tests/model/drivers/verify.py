@@ -30,7 +30,13 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_report
     check_cluster,
     with_local_proxies,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import ClosingRun, excuse_unfinished
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import (
+    DUE,
+    ClosingRun,
+    excuse_due,
+    excuse_unfinished,
+    vip_to_check,
+)
 from tests.model import modules
 from tests.model.inventory import VIP_VARIABLE
 from tests.model.run import Run, TaskFailedError
@@ -81,10 +87,11 @@ def _cluster_verify(run: Run, expected: ExpectedCluster) -> Mapping[str, Any]:
     world, layout = run.world, run.layout
     if not world.ready_apis:
         return run.cluster_info()
-    urls = {**layout.control_plane_urls, **({"VIP": layout.vip_url} if layout.vip_url else {})}
+    vip_url = vip_to_check(layout.as_dict(), expected.due)
+    urls = {**layout.control_plane_urls, **({"VIP": vip_url} if vip_url else {})}
     responses = [ReadyzResponse(name, url, modules.readyz(world, url) or 0, "") for name, url in urls.items()]
     rows = check_nodes([read_node(node) for node in world.node_objects()], expected)
-    vip = responses[-1] if layout.vip_url else None
+    vip = responses[-1] if vip_url else None
     rows += check_api_servers([one for one in responses if one.subject in world.store.nodes], vip)
     for name in world.working_kubelets:
         if name in world.store.nodes and not world.network_of_new_pods(world.machines[name]):
@@ -92,17 +99,22 @@ def _cluster_verify(run: Run, expected: ExpectedCluster) -> Mapping[str, Any]:
     return {"rows": [row.result() for row in rows]}
 
 
-def verify(run: Run, scope: Sequence[str] | None = None, *, running_version: bool = False) -> Rows:
+def verify(
+    run: Run, scope: Sequence[str] | None = None, *, running_version: bool = False, due: Sequence[str] = ()
+) -> Rows:
     """scope: the hosts of a run that concerns only some machines."""
     world, layout = run.world, run.layout
     hosts = [*layout.nodes, *layout.load_balancers] if scope is None else list(scope)
+    hosts = [name for name in hosts if name not in due]
     nodes = {name: modules.node_info(world.machines[name]).get("node") for name in hosts}
     running = [machine.version for machine in run.reachable(layout.control_planes) if machine.version]
     version = max(running, key=parse_version) if running and running_version else run.version
-    expected = ExpectedCluster(
-        version, tuple(layout.control_planes), tuple(layout.workers), concerned=tuple(scope or ())
+    planes, workers = (
+        tuple(name for name in group if name not in due) for group in (layout.control_planes, layout.workers)
     )
+    expected = ExpectedCluster(version, planes, workers, concerned=tuple(scope or ()), due=tuple(due))
     arguments = {
+        "due": due,
         "cluster": _cluster_verify(run, expected),
         "etcd": run.etcd_info(),
         "vip": run.variables[VIP_VARIABLE],
@@ -112,7 +124,7 @@ def verify(run: Run, scope: Sequence[str] | None = None, *, running_version: boo
     }
     results = HostResults(nodes, tuple(layout.nodes), tuple(layout.load_balancers))
     rows: Rows = check_cluster(arguments, with_local_proxies(results, layout.as_dict()))[0]
-    rows = excuse_unfinished(rows, ClosingRun(run.playbook, hosts), find_unfinished(nodes))
+    rows = excuse_unfinished(excuse_due(rows, due, ()), ClosingRun(run.playbook, hosts), find_unfinished(nodes))
     rows += [row.result() for row in warning_rows(run.playbook, find_unfinished(nodes))]
     if run.playbook == "verify":
         rows += [row.result() for row in _certificate_rows(run, hosts)]
@@ -123,6 +135,7 @@ def verify(run: Run, scope: Sequence[str] | None = None, *, running_version: boo
     if failed:
         prefix = "" if run.playbook == "verify" else CLOSING
         raise TaskFailedError(prefix + "; ".join(failed), map(read_step, problems), is_refusal=False)
+    run.printed += (read_step(row) for row in problems if row["check"] == DUE)
     return problems
 
 

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from tests.unit.plays.rehearsal import Rehearsal, serving
 from tests.unit.plays.test_move_plays import NEW, readdressed
 from tests.unit.plays.test_removal_plays import left, servers
@@ -77,3 +79,29 @@ def test_a_move_gives_the_reachable_proxies_the_new_address(tmp_path: Path) -> N
     for host in ("cp1", "cp2", "w1"):
         assert f"server cp1 {NEW}:6443" in str(plays.of("host_config", host)[-1].arguments)
     assert not plays.of("host_config", "w2")
+
+
+@pytest.mark.parametrize("is_running", [True, False], ids=["cp2 is fresh", "cp2 is off"])
+def test_the_first_replacement_after_a_recovery_passes_and_names_the_second(tmp_path: Path, is_running: bool) -> None:
+    plays = without_vip(tmp_path)
+    world, answers = plays.world, plays.answers
+    units = world.nodes["cp3"]["units"]
+    for name, address in (("cp1", "10.0.0.31"), ("cp2", "10.0.0.32")):
+        world.add(name, "control_plane", address)
+    for name in world.nodes:
+        world.kubernetes(name)["api"] = {f"https://{ADDRESSES['cp3']}:6443": {"status": 200}}
+    world.etcd_runs("cp3")
+    answers["node_info"] = {name: {"node": node} for name, node in world.nodes.items()}
+    answers["node_info"]["cp1"]["node"]["units"] = units
+    answers["node_info"] |= {} if is_running else {"cp2": OFF}
+    cluster = answers["cluster_info"]["*"]["cluster"]
+    cluster["leases"] |= {"cp1": 300.0, "cp2": 300.0}
+    left(plays, "cp1", "cp3")
+    assert plays.play("replace_node", "-e", "nodes=cp1") == 0, plays.output
+    assert [call.host for call in plays.of("kubeadm") if call.arguments["action"] == "join"] == ["cp1"]
+    assert [call.module for call in plays.calls if call.host == "cp2"] == ["node_info"]
+    assert "server cp1 10.0.0.31:6443" in str(plays.of("host_config", "w1")[-1].arguments)
+    assert plays.of("cluster_verify")[0].arguments["due"] == ["cp2"]
+    closing = " ".join(plays.output.rpartition("still due")[2].split())
+    assert "replace_node" in closing
+    assert "nodes=cp2" in closing

@@ -86,8 +86,8 @@ def test_a_worker_goes_and_nobody_else_is_touched(make: Make) -> None:
     (verified,) = plays.of("cluster_verify")
     assert (verified.arguments["workers"], verified.arguments["absent"]) == (["w2"], "w1")
     assert verified.arguments["probe_pods"] is False
-    assert verified.arguments["concerned"] == ["cp1", "cp2"]
-    assert {call.host for call in plays.calls} == {"cp1", "cp2", "w1", "localhost"}
+    assert verified.arguments["concerned"] == list(PLANES)
+    assert {call.host for call in plays.calls} == {*PLANES, "w1", "localhost"}
     assert doubted(plays) == [[]], "its kubelet runs: nothing to wait for"
 
 

@@ -102,7 +102,7 @@ def test_a_cluster_that_cannot_be_read(tmp_path: Path) -> None:
 
 
 def test_only_hosts_that_matter_are_read() -> None:
-    """Only a majority of the control plane nodes is read, and none of the other workers."""
+    """The control plane nodes are read, but none of the other workers."""
 
     class Counting(dict[str, Any]):
         read: ClassVar[set[str]] = set()
@@ -115,5 +115,5 @@ def test_only_hosts_that_matter_are_read() -> None:
     given = {key: option.get("default") for key, option in subject.SPEC.items()} | arguments(world, "w7")
     made = subject.inputs_of(given, Counting(variables(world)))
     assert {name for name in Counting.read if name.startswith("w")} == {"w7"}
-    assert made.live_apis == {"cp1", "cp2"}
+    assert made.live_apis == {"cp1", "cp2", "cp3"}
     assert made.vip_responds

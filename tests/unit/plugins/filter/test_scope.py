@@ -50,16 +50,14 @@ def test_who_is_looked_at_before_a_removal_and_after_it() -> None:
     assert staying_scope(STACKED, "cp2", "w8") == ["lb1", "lb2", "cp1", "cp3", "w8"]
 
 
-def test_workers_go_with_a_majority_of_the_control_planes_as_witnesses() -> None:
-    """If the cluster is up, one of them responds. With external etcd, that may be only the last one."""
-    five = {**STACKED, "kube_control_plane": [f"cp{number}" for number in range(1, 6)]}
-    assert FILTERS["removal_scope"](STACKED, "w7") == ["cp1", "cp2", "w7"]
-    assert FILTERS["removal_scope"](SAME, "w7,w8") == ["cp1", "cp2", "w7", "w8"]
-    assert FILTERS["removal_scope"](five, "w7", "w9") == ["cp1", "cp2", "cp3", "w7", "w9"]
+def test_workers_are_removed_through_any_control_plane() -> None:
+    """After a recovery, only the last one may be left. A replacement may also need the load balancers."""
+    assert FILTERS["removal_scope"](STACKED, "w7") == ["cp1", "cp2", "cp3", "w7"]
+    assert FILTERS["removal_scope"](SAME, "w7,w8") == ["cp1", "cp2", "cp3", "w7", "w8"]
     assert FILTERS["removal_scope"](EXTERNAL, "w7") == ["cp1", "cp2", "cp3", "w7"]
-    assert staying_scope(STACKED, "w7") == ["cp1", "cp2"]
-    assert staying_scope(STACKED, "w7", "w8") == ["cp1", "cp2", "w8"]
-    assert staying_scope(STACKED, "", "w7") == ["cp1", "cp2", "w7"]
+    assert FILTERS["removal_scope"](STACKED, "w7", "w9") == ["lb1", "lb2", "cp1", "cp2", "cp3", "w7", "w9"]
+    assert staying_scope(STACKED, ["w7"]) == ["cp1", "cp2", "cp3"]
+    assert staying_scope(STACKED, ["w7"], "w8") == ["lb1", "lb2", "cp1", "cp2", "cp3", "w8"]
 
 
 def test_a_worker_that_is_a_load_balancer_too_goes_as_one() -> None:

@@ -75,6 +75,17 @@ def test_one_call_tells_everything() -> None:
     assert node["kernel"]["features"]["overlay"] in (True, False)
 
 
+def test_a_host_adds_the_servers_that_it_uses(tmp_path: Path) -> None:
+    host, listed = Host(str(tmp_path)), ["https://192.0.2.31:6443"]
+    haproxy = {"local_port": 7445, "backends": {"cp1": "192.0.2.31:6443", "cp2": "[2001:db8::2]:6443", "cp3": "a:b"}}
+    (tmp_path / "etc/kubernetes").mkdir(parents=True)
+    (tmp_path / "etc/kubernetes/kubelet.conf").write_text("    server: https://api.example\n")
+    own = ["https://api.example:443", "https://127.0.0.1:7445", "https://[2001:db8::2]:6443"]
+    assert host_queries.with_own_servers(listed, host, haproxy) == [*listed, *own]
+    assert host_queries.with_own_servers([], host, haproxy) == []
+    assert host_queries.with_own_servers(listed, Host(str(tmp_path / "fresh")), None) == listed
+
+
 def test_without_questions_all_keys_are_there() -> None:
     node = run_module("node_info", {})["node"]
     assert set(node) == KEYS

@@ -6,12 +6,17 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import GROUP_NAMES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import ReadyzResponse, check_api_servers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import (
     ClosingRun,
+    due_after_site,
+    excuse_due,
     excuse_unfinished,
     excuse_unmanaged,
 )
+from tests.unit.preflight_world import MACHINES, World, blank_node, external
 
 HOSTS = ("cp1", "cp2", "cp3", "w1")
 OLD = Row("nodes", "w1", "fail", "runs v1.35.4, expected v1.36.3")
@@ -75,3 +80,35 @@ def test_what_a_playbook_does_not_manage_is_a_warning(playbook: str, has_balance
 def test_an_endpoint_may_work_only_on_the_nodes(url: str, error: str, own_status: int, status: str) -> None:
     servers = [ReadyzResponse("cp1", "https://cp1", own_status, "")]
     assert check_api_servers(servers, ReadyzResponse("VIP", url, 0, error))[-1].status == status
+
+
+def due(playbook: str, world: World) -> list[str]:
+    groups = {
+        group: [name for name, host in world.hosts.items() if role in host["groups"]]
+        for role, group in GROUP_NAMES.items()
+    }
+    layout = make_layout(groups, world.hosts.__getitem__, {"vip": world.cluster["kube_vip"]})
+    return sorted(due_after_site(playbook, world.ask().plan.as_dict(), layout.as_dict()))
+
+
+def test_scale_etcd_leaves_the_machines_that_are_still_off_for_later() -> None:
+    world = external().etcd_runs("etcd3")
+    world.nodes["etcd1"] = blank_node("etcd1", world.hosts["etcd1"]["ansible_host"])
+    world.unreachable("etcd2", "w2", "cp1")
+    assert due("scale_etcd", world) == ["etcd2", "w2"], "the API server of cp1 responds"
+    assert due("site", world) == []
+
+
+def test_scale_etcd_excuses_no_member_and_nothing_in_a_complete_cluster() -> None:
+    world = external()
+    world.unreachable("etcd2", "w2")
+    assert due("scale_etcd", world) == []
+    world.add("etcd4", "etcd", "10.0.0.64")
+    assert due("scale_etcd", world) == ["w2"]
+
+
+def test_each_due_machine_gets_one_warning_with_its_command() -> None:
+    rows = excuse_due([DOWN.result(), UNJOINED.result()], ["cp3", "etcd1"], MACHINES)
+    assert [(row["subject"], row["status"]) for row in rows] == [("cp2", "fail"), ("cp3", "warn"), ("etcd1", "warn")]
+    assert "replace_node -i INVENTORY -e nodes=cp3" in rows[1]["next_step"]
+    assert "scale_etcd" in rows[2]["next_step"]

@@ -68,12 +68,26 @@ def test_restore_restarts_the_kubelets_of_workers() -> None:
     }
 
 
+def short(commands: list[str]) -> list[str]:
+    """The machine that each command replaces, or else its playbook."""
+    return [command.partition("nodes=")[2] or command.split()[1].rpartition(".")[2] for command in commands]
+
+
 def test_next_commands_after_a_restore_name_missing_members() -> None:
-    later = RestorePlan(later=("cp4",))
-    assert after_restore(later, STACKED, ["cp3", "cp2", "w1"]) == [
-        "to add cp4: ansible-playbook quorum.kubeadm.site -i INVENTORY",
-        "ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e nodes=cp2",
-        "ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e nodes=cp3",
-    ]
-    assert after_restore(RESTORE, EXTERNAL, ["etcd3"]) == ["ansible-playbook quorum.kubeadm.scale_etcd -i INVENTORY"]
-    assert after_restore(RESTORE, STACKED, []) == ["ansible-playbook quorum.kubeadm.verify -i INVENTORY"]
+    assert short(after_restore(RestorePlan(later=("cp2",)), STACKED, ["w1", "cp3"])) == ["cp2", "cp3", "w1"]
+    assert short(after_restore(RestorePlan(serve=PLANES), EXTERNAL, ["etcd3"])) == ["scale_etcd"]
+    assert short(after_restore(RestorePlan(serve=PLANES[1:], later=("etcd2",)), EXTERNAL, [])) == ["cp1", "scale_etcd"]
+    assert short(after_restore(RestorePlan(serve=PLANES), STACKED, [])) == ["verify"]
+
+
+def test_load_balancers_come_first_then_fenced_control_planes_and_workers_last() -> None:
+    five = (*PLANES, "cp4", "cp5")
+    plan = RecoverPlan(survivor="cp5", fence=("cp1", "cp4"), others=five[:4])
+    inventory = InventoryHosts(five, five, ("w1", "w2", "cp2"), ("cp4", "cp3", "lb1"))
+    commands = after_recovery(plan, inventory, ["w2", "lb1", "cp2", "cp3"], installed=["cp4", "cp5"])
+    assert short(commands) == ["cp3", "lb1", "cp4", "cp1", "cp2", "w2"]
+
+
+def test_a_recovery_of_external_etcd_also_names_the_lost_nodes() -> None:
+    plan = RecoverPlan(survivor="etcd3", others=("etcd1", "etcd2"))
+    assert short(after_recovery(plan, EXTERNAL, ["w1"], ["cp2", "etcd3"])) == ["cp1", "cp3", "scale_etcd", "w1"]

@@ -239,3 +239,19 @@ def test_a_node_that_has_joined_is_probed_without_waiting_for_others() -> None:
 @pytest.mark.parametrize("ready", [True, False])
 def test_a_node_outside_the_inventory_gets_no_pod(ready: bool) -> None:
     assert probed([*NODES, node("virtual", "192.0.2.99", ready)], 0)[0] == ["cp1", "w1", "cp2"]
+
+
+def test_machines_that_await_their_replacement_are_neither_probed_nor_reported() -> None:
+    api = api_with([NODES[0], node("cp2", "192.0.2.12", ready=False), NODES[2]])
+    api.add(subject.LEASES, *({"metadata": {"name": name}} for name in ("cp1", "cp2", "w1")))
+    made, asked = checks(api)
+    made.expected = ExpectedCluster("1.36.3", ("cp1",), ("w1",), due=("cp2",))
+    assert {row.status for row in made.run_checks(0)} == {"ok"}
+    assert "cp2" not in dict(asked)
+
+
+@pytest.mark.parametrize(("nodes", "status"), [(["cp2", "cp3"], "warn"), (["cp1", "cp2"], "fail"), ([], "fail")])
+def test_dns_may_be_down_only_if_all_its_pods_are_on_lost_nodes(nodes: list[str], status: str) -> None:
+    pods = [{"spec": {"nodeName": name}} for name in nodes]
+    rows = subject.excuse_stranded_dns([fail("dns", 999), fail("service", 999)], pods, {"cp2", "cp3"})
+    assert [row.status for row in rows] == [status, "fail"]
