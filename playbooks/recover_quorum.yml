@@ -6,7 +6,7 @@
 #   --check                         Same as a run without the confirmation
 #   -e survivor=HOST                The member to rebuild from (the member with the newest data)
 #   -e snapshot=PATH                Path of a snapshot on the survivor, to restore instead of the survivor's data
-#   -e lost_nodes=HOST,HOST         Unreachable hosts that will never return with their data
+#   -e lost_nodes=HOST,HOST         Machines that will never return with their data, including workers and load balancers
 #   -e confirm=TEXT                 Confirmation text, printed by a run without this option
 #   -e restore_min_revision=N       Resume above this etcd revision, even if the clock suggests a lower one
 #   -e restore_ignore_keys=KEY,KEY  Restore even though these encryption keys are lost

@@ -5,7 +5,7 @@
 #   --check                         Same as a run without the confirmation
 #   -e snapshot=PATH                Path of the snapshot on the controller, a control plane or an etcd host (required)
 #   -e snapshot_host=HOST           The host whose file to use if the files at that path differ, or localhost for the controller
-#   -e lost_nodes=HOST,HOST         Unreachable hosts that will never return with their data
+#   -e lost_nodes=HOST,HOST         Machines that will never return with their data, including workers and load balancers
 #   -e confirm=TEXT                 Confirmation text, printed by a run without this option
 #   -e restore_min_revision=N       Resume above this etcd revision, even if the clock suggests a lower one
 #   -e restore_ignore_keys=KEY,KEY  Restore even though these encryption keys are lost

@@ -45,7 +45,8 @@ def _removal_steps(request: RemovalRequest, plan: MembershipPlan, machine: Machi
     if machine.can_drain:
         yield RemovalStep(name, "cordon, drain")
     if machine.is_control_plane and alive:
-        yield RemovalStep(name, "drain it from HAProxy", _other_api_servers(request))
+        how = "stop its API server gracefully" if request.cluster.has_local_proxies else "drain it from HAProxy"
+        yield RemovalStep(name, how, _other_api_servers(request))
     if machine.member:
         how = "transfer leadership, remove" if machine.member.leader else "remove"
         text = f"{how} the etcd member {machine.member.id} through another member"
@@ -55,7 +56,7 @@ def _removal_steps(request: RemovalRequest, plan: MembershipPlan, machine: Machi
         text = f"{stop}remove it from the other load balancers"
         yield RemovalStep(name, text, f"{len(request.staying(LB))} load balancers")
     elif machine.is_control_plane:
-        yield RemovalStep(name, "remove it from the load balancer configuration")
+        yield RemovalStep(name, "remove it from HAProxy's backends")
     if machine.needs_reset:
         yield RemovalStep(name, "reset the machine")
     if machine.needs_node_deletion:
