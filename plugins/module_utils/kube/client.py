@@ -59,10 +59,10 @@ class Transport(Protocol):
     def send(self, endpoint: str, request: Request) -> Response: ...
 
 
-def open_api(params: Mapping[str, Any], dry_run: bool) -> KubeApi:
-    """Create a client from a module's parameters (see ARGUMENTS)."""
+def open_api(params: Mapping[str, Any], dry_run: bool, read_seconds: float = 0) -> KubeApi:
+    """Create a client from a module's parameters (see ARGUMENTS). read_seconds: replaces the limit for a response."""
     config = load(params["kubeconfig"])
-    transport = HttpsTransport(tls_context(config), config.tls_server_name)
+    transport = HttpsTransport(tls_context(config), config.tls_server_name, read_seconds)
     return api_for(config, params["endpoints"] or [], transport, timeout=params["timeout"], dry_run=dry_run)
 
 
@@ -226,7 +226,8 @@ class KubeApi:
         self._failures = {}
         transient = None
         rejections: list[tuple[str, Response]] = []
-        for url in list(self._endpoints):
+        endpoints = list(self._endpoints)
+        for url in self._transport.in_turn(endpoints) if isinstance(self._transport, HttpsTransport) else endpoints:
             try:
                 answer = self._send(url, request)
             except SendError as exc:
@@ -261,7 +262,8 @@ class KubeApi:
         return self._transport.send(url, request)
 
     def _unreachable(self) -> UnreachableError:
-        found = "; ".join(f"{url}: {failure.reason}" for url, failure in self._failures.items())
+        failed = [url for url in self._endpoints if url in self._failures]
+        found = "; ".join(f"{url}: {self._failures[url].reason}" for url in failed)
         if any(failure.certificate for failure in self._failures.values()):
             advice = "Check the address: a certificate from another CA means another cluster, or not an API server"
         elif any(failure.reason == WITHOUT_ETCD for failure in self._failures.values()):
@@ -274,8 +276,7 @@ class KubeApi:
                 SetVariable("kube_api_via"),
                 " to a host that can",
             )
-        where = ", ".join(self._failures)
-        return UnreachableError("No API endpoint answered", where=where, found=found, next_step=advice)
+        return UnreachableError("No API endpoint answered", where=", ".join(failed), found=found, next_step=advice)
 
     def parsed(self, response: Response, method: str, path: str) -> Object:
         """Return the object from a successful response. Raises ApiError for any other response."""

@@ -8,7 +8,9 @@ from __future__ import annotations
 import http.client
 import socket
 import ssl
-from collections.abc import Mapping
+import threading
+from collections.abc import Iterator, Mapping, Sequence
+from concurrent.futures import FIRST_COMPLETED, Future, wait
 from dataclasses import dataclass, field
 from urllib.parse import urlsplit
 
@@ -21,6 +23,8 @@ from .kubeconfig import KubeConfig
 # kernel still accepts connections for a frozen API server.
 CONNECT_SECONDS = 3.0
 READ_SECONDS = 15.0
+# An endpoint has this long to accept a connection before the following ones are tried at the same time.
+HEAD_START_SECONDS = 0.5
 
 
 @dataclass(frozen=True)
@@ -70,10 +74,31 @@ def tls_context(config: KubeConfig) -> ssl.SSLContext:
 class HttpsTransport:
     """Sends requests and keeps one connection open per endpoint. Proxies from the environment are not used."""
 
-    def __init__(self, context: ssl.SSLContext, server_name: str = "") -> None:
+    def __init__(self, context: ssl.SSLContext, server_name: str = "", read_seconds: float = 0) -> None:
         self._context = context
         self._server_name = server_name
+        self._read_seconds = read_seconds or READ_SECONDS
         self._open: dict[str, Connection] = {}
+        self._connecting: dict[str, Future[Connection]] = {}
+
+    def in_turn(self, endpoints: Sequence[str]) -> Iterator[str]:
+        """Yield the endpoints in this order, except that one which is slow to connect lets the others go first.
+
+        Dead machines thus cost one timeout together, and none if another endpoint responds. Only connections are opened
+        in parallel, so a request is never sent to two endpoints at once.
+        """
+        waiting = list(endpoints)
+        attempts: dict[str, Future[Connection]] = {}
+        try:
+            while waiting:
+                chosen = self._first_ready(waiting, attempts) if len(waiting) > 1 else waiting[0]
+                waiting.remove(chosen)
+                if chosen in attempts:
+                    self._connecting[chosen] = attempts.pop(chosen)
+                yield chosen
+        finally:
+            for attempt in attempts.values():
+                attempt.add_done_callback(_close_unused)
 
     def send(self, endpoint: str, request: Request) -> Response:
         """Send to one endpoint (https://host:port). Raises SendError if there is no response."""
@@ -87,7 +112,8 @@ class HttpsTransport:
                     raise SendError(_reason(exc)) from exc
                 # The server may have closed the idle connection, so try a new one. Callers only send requests that are
                 # safe to repeat.
-        fresh = self._connect(endpoint)
+        begun = self._connecting.pop(endpoint, None)
+        fresh = begun.result() if begun else self._connect(endpoint)
         try:
             return self._exchange(endpoint, fresh, request)
         except (OSError, http.client.HTTPException) as exc:
@@ -99,10 +125,33 @@ class HttpsTransport:
             connection.close()
         self._open.clear()
 
+    def _first_ready(self, endpoints: Sequence[str], attempts: dict[str, Future[Connection]]) -> str:
+        """The first endpoint, or if that is slow, the first whose connection succeeds or fails. Extends `attempts`."""
+        for group, seconds in ((endpoints[:1], HEAD_START_SECONDS), (endpoints, None)):
+            if kept := [url for url in group if url in self._open]:
+                return kept[0]
+            attempts.update({url: self._begin_connecting(url) for url in group if url not in attempts})
+            if wait([attempts[url] for url in group], seconds, FIRST_COMPLETED).done:
+                break
+        return next(url for url in group if attempts[url].done())
+
+    def _begin_connecting(self, endpoint: str) -> Future[Connection]:
+        attempt: Future[Connection] = Future()
+
+        def connect() -> None:
+            try:
+                attempt.set_result(self._connect(endpoint))
+            except Exception as exc:
+                attempt.set_exception(exc)
+
+        # The threads of an executor would keep the process from exiting.
+        threading.Thread(target=connect, daemon=True).start()
+        return attempt
+
     def _connect(self, endpoint: str) -> Connection:
         parts = urlsplit(endpoint)
         address = parts.hostname or "", parts.port or 443
-        connection = Connection(address, CONNECT_SECONDS, self._context, self._server_name, READ_SECONDS)
+        connection = Connection(address, CONNECT_SECONDS, self._context, self._server_name, self._read_seconds)
         try:
             connection.connect()
         except OSError as exc:
@@ -120,6 +169,11 @@ class HttpsTransport:
         return Response(
             answer.status, answer.reason, payload, {key.lower(): value for key, value in answer.getheaders()}
         )
+
+
+def _close_unused(attempt: Future[Connection]) -> None:
+    if attempt.exception() is None:
+        attempt.result().close()
 
 
 def _reason(exc: Exception) -> str:

@@ -37,6 +37,8 @@ except OSError:
         os.unlink(path)
 """
 JANITOR_DELAY_SECONDS = 6.0
+# An API server rejects credentials before it waits for etcd.
+CHECK_SECONDS = 3.0
 REJECTIONS = {401: "its credentials have expired or were rejected", 403: "its user is not a cluster administrator"}
 
 
@@ -60,9 +62,11 @@ def unless_read_only(default: str) -> str:
 def problem(kubeconfig: str, endpoints: Sequence[str]) -> str:
     """Why the file is of no use, or "". It passes if the API is down."""
     try:
-        api = open_api({"kubeconfig": kubeconfig, "endpoints": endpoints, "timeout": 0}, dry_run=True)
+        params = {"kubeconfig": kubeconfig, "endpoints": endpoints, "timeout": 0}
+        api = open_api(params, dry_run=True, read_seconds=CHECK_SECONDS)
         if endpoints:
-            api.find(LEASE_PATH)
+            # The API server answers this from its cache, even if etcd has no quorum.
+            api.get(LEASE_PATH, {"resourceVersion": "0"})
     except InputError as exc:
         return exc.what[0].lower() + exc.what[1:]
     except ApiError as exc:
