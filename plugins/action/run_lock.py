@@ -65,6 +65,7 @@ def lock_job(given: dict[str, Any]) -> dict[str, Any]:
         "run_kubeconfig": run_kubeconfig.path() if given["kubeconfig"] else "",
         "relays": given["relays"],
         "repairs_credentials": given["playbook"] in run_lock.REPAIRS_CREDENTIALS,
+        "expects_outage": given["playbook"] in run_lock.EXPECTS_OUTAGE,
         "endpoints": given["endpoints"],
         "locks": locks_directory(),
         "state": state_directory(),
@@ -125,6 +126,8 @@ def read_holder(given: dict[str, Any]) -> dict[str, Any]:
     if (checks_rotation or not holder) and (given["relays"] or os.path.exists(path)):
         try:
             api = open_client(given)
+            if given["playbook"] in run_lock.EXPECTS_OUTAGE:
+                run_lease.require_etcd(api)
             holder = holder or run_lease.read_holder(api)
             rotation = api.find(ROTATION_CONFIG_MAP) if checks_rotation else None
         except NoCredentialsError:

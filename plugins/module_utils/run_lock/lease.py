@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from ..errors import ApiError
+from ..errors import ApiError, UnreachableError
 from ..kube.client import KubeApi, Object
 from . import lock as run_lock
 from .lock import LeaseDecision, LockHolder, RunIdentity
@@ -15,6 +15,16 @@ PATH = f"{COLLECTION}/{run_lock.NAME}"
 LEASE_TEXT = f"Lease {run_lock.NAMESPACE}/{run_lock.NAME}"
 # A conflict means that another run took the Lease, which the next attempt will see.
 MAX_ATTEMPTS = 3
+# An API server answers this within 2 s, with status 500 if it cannot read from etcd.
+ETCD_CHECK = "/readyz/etcd"
+
+
+def require_etcd(api: KubeApi) -> None:
+    """Raises UnreachableError if every API server is down, or reports that its etcd is."""
+    if api.raw("GET", ETCD_CHECK, retry=False).status == 500:
+        raise UnreachableError(
+            "No API server can read from etcd", where=ETCD_CHECK, found="status 500, or no answer, from each of them"
+        )
 
 
 def read_holder(api: KubeApi) -> LockHolder | None:

@@ -37,6 +37,8 @@ REPAIRS_CREDENTIALS = (
     "rotate_ca",
     "site",
 )
+# These playbooks often run while etcd is down, when a request for the Lease would hang until its timeout.
+EXPECTS_OUTAGE = ("recover_quorum", "restore_etcd")
 Object = dict[str, Any]
 
 

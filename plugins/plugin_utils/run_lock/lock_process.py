@@ -89,6 +89,7 @@ class LockJob:
     # The hosts that relay the requests instead (see lock_relay). Their connection options may contain passwords.
     relays: list[dict[str, Any]] = field(default_factory=list, repr=False)
     repairs_credentials: bool = False  # see REPAIRS_CREDENTIALS
+    expects_outage: bool = False  # see EXPECTS_OUTAGE
 
     def is_stopped_by(self, error: ApiError) -> bool:
         """A rejection is not an outage: the API is up, so another run may hold the Lease."""
@@ -131,6 +132,7 @@ class LockProcess:
         self._place = controller_lock.directory_id(job.locks)
         warning = ""
         try:
+            self._detect_outage()
             self._confirm()
         except RefusedError:
             raise
@@ -177,6 +179,11 @@ class LockProcess:
             with contextlib.suppress(KubeadmError):
                 run_lease.release(self._open_client(), self._run)
                 return
+
+    def _detect_outage(self) -> None:
+        """Raises KubeadmError. The renewals still try to take the Lease, and stop the run if another one holds it."""
+        if self._job.expects_outage and self._job.has_credentials():
+            run_lease.require_etcd(self._open_client())
 
     def _confirm(self) -> None:
         """Confirm the lock, with the Lease if possible. Raises RefusedError when another run has it."""

@@ -90,6 +90,28 @@ def test_with_an_api_the_lock_is_a_lease_and_needs_two_requests(world: Controlle
     assert os.stat(world.state / "held.json").st_mode & 0o777 == 0o600
 
 
+def test_a_recovery_does_not_wait_for_the_lease_if_no_api_server_has_etcd(world: Controller) -> None:
+    world.begin()
+    run_lease.acquire_or_renew(world.api, BOB)
+    world.api.requests.clear()
+    world.api.on(f"GET {run_lease.ETCD_CHECK}", reply(500))
+    keeper = world.keeper(expects_outage=True)
+    held = keeper.acquire()
+    assert (held["level"], len(world.api.requests)) == ("controller", 1)
+    assert "No API server can read from etcd" in held["warning"]
+    with pytest.raises(RefusedError, match="bob@ci"):
+        keeper.renew()
+
+
+@pytest.mark.parametrize("status", [200, 404, 429])
+def test_a_recovery_is_refused_by_the_lease_unless_etcd_is_reported_down(world: Controller, status: int) -> None:
+    world.begin()
+    run_lease.acquire_or_renew(world.api, BOB)
+    world.api.on(f"GET {run_lease.ETCD_CHECK}", reply(status))
+    with pytest.raises(RefusedError, match="bob@ci"):
+        world.keeper(expects_outage=True).acquire()
+
+
 def test_the_lease_of_another_run_refuses_it_and_leaves_no_state(world: Controller) -> None:
     world.begin()
     run_lease.acquire_or_renew(world.api, BOB)
