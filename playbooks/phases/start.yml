@@ -4,7 +4,7 @@
 #   __groups_optional     the inventory may list the nodes without groups
 #   version_required_by   the name of a playbook that needs an explicit kube_version
 #   version_required_on   the hosts of that playbook
-#   version_unused        do not look up the cluster's version, which waits for each dead control plane in turn
+#   version_unused        do not look up the cluster's version, which needs SSH if a control plane is down
 #   __imported            true if another playbook has imported this one, and so has already run these plays
 # addresses.yml has two more variables.
 

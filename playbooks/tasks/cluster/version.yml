@@ -6,6 +6,12 @@
 - name: cluster | version | Find the version of the existing cluster
   run_once: true
   block:
+    - name: cluster | version | Find the machines that are down
+      quorum.kubeadm.step:
+        name: host_probe
+        args:
+          hosts: "{{ __cluster.control_planes + __cluster.etcd_machines }}"
+
     # Delegated, because the play may be limited to a new worker.
     - name: cluster | version | Read the facts of the control planes and etcd machines
       quorum.kubeadm.node_info:

@@ -5,11 +5,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
 from ansible.plugins.action.normal import ActionModule as NormalAction
 from ansible.plugins.loader import connection_loader, test_loader
 
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.down_hosts import connecting, running_playbook
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.timeout_factor import TimeoutsAction
 
@@ -19,16 +22,29 @@ test_loader.get("defined")
 
 
 class CollectionAction(TimeoutsAction):
-    """Scales the module's timeouts by kube_timeout_factor, and adds deprecated return values to its result."""
+    """Scales the module's timeouts by kube_timeout_factor, and adds deprecated return values to its result.
+
+    It does not connect to a host that this run has found to be down, unless WAITS_FOR_HOST is set.
+    """
 
     TRANSFERS_FILES = False
+    WAITS_FOR_HOST = False
 
     def _execute_module(self, *args: Any, **kwargs: Any) -> dict[str, Any]:
         module = str(kwargs.get("module_name") or self._task.action).rpartition(".")[2]
         if self.timeout_factor > 1:
             arguments = kwargs.get("module_args")
             kwargs["module_args"] = self.with_timeouts(module, self._task.args if arguments is None else arguments)
-        return add_old_results(module, super()._execute_module(*args, **kwargs))
+        with self._unless_down(kwargs.get("task_vars") or {}):
+            result = super()._execute_module(*args, **kwargs)
+        return add_old_results(module, result)
+
+    def _unless_down(self, task_vars: Mapping[str, Any]) -> AbstractContextManager[None]:
+        playbook = running_playbook(task_vars)
+        if not playbook or self._connection.transport != "ssh":
+            return nullcontext()
+        host = str(self._task.delegate_to or task_vars["inventory_hostname"])
+        return connecting(self._connection, playbook, host, self.timeout_factor, always=self.WAITS_FOR_HOST)
 
 
 class CollectionModule(CollectionAction, NormalAction):

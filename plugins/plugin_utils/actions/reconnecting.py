@@ -14,6 +14,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import
 
 
 class ReconnectingAction(CollectionAction):
+    WAITS_FOR_HOST = True
+
     def try_module(self, name: str, arguments: dict[str, Any], task_vars: dict[str, Any] | None) -> dict[str, Any]:
         try:
             return self._execute_module(

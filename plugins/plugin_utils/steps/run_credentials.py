@@ -24,6 +24,7 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import CollectionAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.controller_api import without_module_output
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
@@ -34,7 +35,7 @@ SPEC: dict[str, Any] = {
 }
 
 
-class Step(PlanAction):
+class Step(PlanAction, CollectionAction):
     """Connects to the host only if the run has no working credentials yet. The result never includes them."""
 
     SIDE_EFFECTS = True
