@@ -17,6 +17,7 @@
   ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: recover_quorum
+    version_unused: true # until the API is back
 
 - name: Plan | Examine the remaining etcd members
   hosts: "{{ ['kube_control_plane', 'etcd'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
@@ -48,6 +49,8 @@
     - name: Plan | Read the state of the etcd member
       quorum.kubeadm.etcd_info:
         hashes: false # comparing hashes needs quorum, so it would only time out
+        # A slow majority is safe: the plan also refuses if most members have their data, or a lost one accepts connections.
+        timeout: 1
       register: __recover_etcd
       when: inventory_hostname in __cluster.etcd_hosts and __recover_data is reachable
       # Wait for a member that has just started on restored data: if it responds, only an interrupted run is left to finish.
@@ -122,6 +125,8 @@
         name: quorum.kubeadm.kube_control_plane
         tasks_from: stop_static_pods
         rolespec_validate: false
+      vars:
+        kube_control_plane_pods_graceful: false
       when: inventory_hostname in __cluster.control_planes
 
     - name: Fence | Stop the etcd member
@@ -137,15 +142,7 @@
   gather_facts: false
   tasks:
     - name: Kubelets | Restart the kubelet
-      ansible.builtin.systemd_service:
-        name: kubelet.service
-        state: restarted
-        no_block: true # the next plays wait for the pods
-      register: __kubelet_restart
-      # A fresh machine in the place of a lost worker has no kubelet yet.
-      failed_when: __kubelet_restart is failed and 'Could not find the requested service' not in __kubelet_restart.msg
-      # An unreachable worker starts its kubelet when it comes back.
-      ignore_unreachable: true
+      ansible.builtin.import_tasks: tasks/restore/restart_kubelet.yml
 
 - name: Restore | Start etcd with a single member
   hosts: "{{ groups['kube_recover_survivor'] | default([]) }}"
@@ -185,6 +182,7 @@
       ansible.builtin.import_tasks: tasks/restore/free_etcd_space.yml
       vars:
         __is_restored: true
+      when: __recover_etcd.etcd.findings | default(true) is truthy # every alarm is a finding
 
 - name: Control planes | Start the remaining components
   hosts: "{{ groups['kube_recover_serve'] | default([]) }}"
@@ -231,7 +229,13 @@
   hosts: "{{ groups['kube_recover_kubelet'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
+    - name: Reconcile | Read the cluster's version from the hosts
+      ansible.builtin.include_tasks: tasks/cluster/version.yml
+      when: __cluster.hosts_without_version is truthy and __cluster.version is falsy
+      run_once: true
+
     - name: Reconcile | Update the objects
       ansible.builtin.include_tasks: tasks/restore/match_hosts.yml
 

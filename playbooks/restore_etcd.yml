@@ -17,6 +17,7 @@
   ansible.builtin.import_playbook: phases/start.yml
   vars:
     start_playbook: restore_etcd
+    version_unused: true # until the API is back
 
 - name: Plan | Check etcd and the snapshot
   hosts: "{{ ['kube_control_plane', 'etcd'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
@@ -160,6 +161,8 @@
         name: quorum.kubeadm.kube_control_plane
         tasks_from: stop_static_pods
         rolespec_validate: false
+      vars:
+        kube_control_plane_pods_graceful: false
       when: inventory_hostname in __cluster.control_planes
 
     - name: Fence | Stop the etcd member
@@ -175,15 +178,7 @@
   gather_facts: false
   tasks:
     - name: Kubelets | Restart the kubelet
-      ansible.builtin.systemd_service:
-        name: kubelet.service
-        state: restarted
-        no_block: true # the next plays wait for the pods
-      register: __kubelet_restart
-      # A fresh machine in the place of a lost worker has no kubelet yet.
-      failed_when: __kubelet_restart is failed and 'Could not find the requested service' not in __kubelet_restart.msg
-      # An unreachable worker starts its kubelet when it comes back.
-      ignore_unreachable: true
+      ansible.builtin.import_tasks: tasks/restore/restart_kubelet.yml
 
 - name: Restore | Start all members as a new cluster
   hosts: "{{ groups['kube_restore_start'] | default([]) }}"
@@ -223,12 +218,14 @@
         and __recover_etcd.etcd.healthy_voters == __recover_etcd.etcd.voters
       retries: "{{ 90 * kube_timeout_factor | default(1) | int }}"
       delay: 1
+      run_once: true # one member queries all, and each call makes them hash all their data
 
     # No API server uses etcd yet.
     - name: Restore | Clear the alarms that the snapshot contains
       ansible.builtin.import_tasks: tasks/restore/free_etcd_space.yml
       vars:
         __is_restored: true
+      when: __recover_etcd.etcd.findings | default(true) is truthy # every alarm is a finding
       run_once: true
 
 - name: Control planes | Start the remaining components
@@ -270,7 +267,13 @@
   hosts: "{{ groups['kube_restore_kubelet'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
+    - name: Reconcile | Read the cluster's version from the hosts
+      ansible.builtin.include_tasks: tasks/cluster/version.yml
+      when: __cluster.hosts_without_version is truthy and __cluster.version is falsy
+      run_once: true
+
     - name: Reconcile | Update the objects
       ansible.builtin.include_tasks: tasks/restore/match_hosts.yml
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import base64
 import os
 from collections.abc import Callable
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -15,6 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.modules.snapshot_fetch import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import CollectionAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.compression import without_compression
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.controller_api import without_module_output
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 
@@ -52,7 +54,8 @@ class ActionModule(CollectionAction):
             Path(dest).touch(mode=0o600)
             if self._connection.become:
                 return result | copy_parts(read, dest)
-            self._connection.fetch_file(options["src"], dest)
+            with nullcontext() if options["compress"] else without_compression(self._connection):
+                self._connection.fetch_file(options["src"], dest)
             return result | {"size": os.path.getsize(dest)}
         except OSError as exc:
             step = NextStep("Make room for the snapshot in that directory, ", THEN_RERUN)

@@ -220,7 +220,8 @@ snapshot:
   description:
     - The snapshot's C(path), C(revision), C(total_keys), C(size), C(sha256) and time (C(taken)).
     - C(version) is the version of the etcd that wrote it, empty before 3.6. C(authorities) lists the SHA-256
-      fingerprints of the cluster CAs in it. With V(state=examined), C(encryption_keys) counts the objects per key.
+      fingerprints of the cluster CAs in it. With V(state=examined), C(encryption_keys) counts the objects per key,
+      and C(compressible) says whether compression halves the file.
   returned: success
   type: dict
 """

@@ -24,6 +24,11 @@ options:
     description: Path on the controller, in a directory that exists. The file gets mode V(0600).
     type: str
     required: true
+  compress:
+    description: Whether to use SSH's compression, if it is configured. With C(become), it is always used.
+    type: bool
+    default: true
+    version_added: 0.6.0
   offset:
     description: The first byte to read. Set by the action plugin.
     type: int
@@ -61,6 +66,7 @@ PART_BYTES = 16 << 20
 SPEC: dict[str, Any] = {
     "src": {"type": "str", "required": True},
     "dest": {"type": "str", "required": True},
+    "compress": {"type": "bool", "default": True},
     "offset": {"type": "int", "default": 0},
 }
 

@@ -39,6 +39,13 @@ options:
     description: With O(state=stopped), the stop is part of a restart. The next boot, or V(recovered), starts the pods.
     type: bool
     default: false
+  graceful:
+    description:
+      - With O(state=stopped), give the API server time to finish its requests, and etcd to hand over the leadership.
+      - V(false) kills a component that has not exited after 4 seconds. Use it only when the whole cluster stops.
+    type: bool
+    default: true
+    version_added: 0.6.0
   wait:
     description:
       - Wait until the started components are healthy. Set this to V(false) when starting several etcd members, because
@@ -117,7 +124,7 @@ def execute(params: dict[str, Any], *, dry_run: bool) -> dict[str, Any]:
         if not dry_run and (steps or status.saved_manifests):
             record_hold(Host(), temporary=params["temporary"])
         if not dry_run and steps:
-            stop_pods(StaticPodRunner(pods, params["timeout"]), names)
+            stop_pods(StaticPodRunner(pods, params["timeout"]), names, graceful=params["graceful"])
     elif params["state"] == "recovered":
         steps = recover(Host(), StaticPodRunner(pods, params["timeout"]), effects=not dry_run)
     elif params["state"] == "started":
@@ -142,6 +149,7 @@ def main() -> None:
                 "default": list(COMPONENTS),
             },
             "temporary": {"type": "bool", "default": False},
+            "graceful": {"type": "bool", "default": True},
             "wait": {"type": "bool", "default": True},
             "timeout": {"type": "int", "default": 120},
         },

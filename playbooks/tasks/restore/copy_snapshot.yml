@@ -23,6 +23,7 @@
       quorum.kubeadm.snapshot_fetch:
         src: "{{ __restore.plan.path }}"
         dest: "{{ __restore_transit }}/snapshot.db"
+        compress: "{{ hostvars[__restore.plan.source].__recover_data.snapshot.compressible | default(true) }}"
       delegate_to: "{{ __restore.plan.source }}"
       run_once: true
       when: not __restore.plan.on_controller
@@ -34,11 +35,11 @@
         mode: "0700"
 
     - name: restore | copy_snapshot | Copy the snapshot to the host
-      ansible.builtin.copy:
-        src: "{{ __restore.plan.path if __restore.plan.on_controller else __restore_transit ~ '/snapshot.db' }}"
-        dest: "{{ __restore.plan.copy_path }}"
-        mode: "0600"
-      diff: false
+      quorum.kubeadm.step:
+        name: snapshot_send
+        args:
+          src: "{{ __restore.plan.path if __restore.plan.on_controller else __restore_transit ~ '/snapshot.db' }}"
+          dest: "{{ __restore.plan.copy_path }}"
   always:
     - name: restore | copy_snapshot | Delete the snapshot from the controller
       ansible.builtin.file:

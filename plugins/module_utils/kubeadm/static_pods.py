@@ -223,7 +223,12 @@ class StaticPodRunner:
                 self.pods.save_manifest(name)
         self.wait_until_stopped(names)
 
-    def wait_until_stopped(self, names: Sequence[str], kubelet_seconds: float = KUBELET_SECONDS) -> None:
+    def wait_until_stopped(
+        self,
+        names: Sequence[str],
+        kubelet_seconds: float = KUBELET_SECONDS,
+        terminate_seconds: float = TERMINATE_SECONDS,
+    ) -> None:
         """Wait for the processes to exit, and signal them if the kubelet has not done so after `kubelet_seconds`.
 
         A kubelet that has not reached an API server since it started does not stop static pods, because it cannot tell
@@ -245,7 +250,7 @@ class StaticPodRunner:
                     ),
                 )
             for name in running if waited >= kubelet_seconds else ():
-                self.pods.stop_processes(name, by_force=waited >= kubelet_seconds + TERMINATE_SECONDS)
+                self.pods.stop_processes(name, by_force=waited >= kubelet_seconds + terminate_seconds)
 
     def _discard(self, names: Sequence[str], current: Mapping[str, str]) -> None:
         """Stop these components without saving their manifests. etcd outlasts the API server's shutdown delay."""

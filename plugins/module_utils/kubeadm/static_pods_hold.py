@@ -19,6 +19,9 @@ from .static_pods import API, COMPONENTS, ETCD, KUBELET_SECONDS, StaticPodIo, St
 
 # When etcd is stopped on all hosts, the last API servers wait for the other members until the kubelet kills them.
 CLIENT_SECONDS = 10.0
+# Without a graceful stop, the kubelet has this long to notice that a manifest is gone, so that it does not restart the
+# container. The process then has as long again to exit before it is killed, which etcd's log is made to survive.
+FENCE_SECONDS = 2.0
 
 
 @dataclass(frozen=True)
@@ -58,10 +61,11 @@ def start_steps(status: StaticPodStatus, names: Sequence[str]) -> list[str]:
     return [f"start {name}" for name in status.stopped if name in names]
 
 
-def stop_pods(runner: StaticPodRunner, names: Sequence[str]) -> None:
+def stop_pods(runner: StaticPodRunner, names: Sequence[str], *, graceful: bool = True) -> None:
     """Wait until no process of these components is left.
 
-    Once etcd is stopped, an API server has nothing to finish, so it gets less time.
+    Once etcd is stopped, an API server has nothing to finish, so it gets less time. With graceful=False, the whole
+    cluster is stopping: no other API server can take over the clients, and no other member the leadership.
     """
     pods, status = runner.pods, read_status(runner.pods)
     clients = [name for name in reversed(COMPONENTS) if name in names and name != ETCD]
@@ -72,7 +76,10 @@ def stop_pods(runner: StaticPodRunner, names: Sequence[str]) -> None:
         for name in group:
             if name in status.manifests:
                 pods.save_manifest(name)
-        runner.wait_until_stopped(group, seconds)
+        if graceful:
+            runner.wait_until_stopped(group, seconds)
+        else:
+            runner.wait_until_stopped(group, FENCE_SECONDS, FENCE_SECONDS)
 
 
 def start_pods(runner: StaticPodRunner, names: Sequence[str], *, wait: bool = True) -> None:

@@ -45,6 +45,7 @@ from ..kubeadm.static_pods import API
 from ..kubeadm.static_pods_hold import read_status
 from ..snapshot import isolated_etcd
 from ..snapshot.cluster_ca import cluster_ca_fingerprints, fingerprint, fingerprints
+from ..snapshot.compressibility import is_compressible
 from ..snapshot.directory import SnapshotStore
 from ..snapshot.etcdutl import SnapshotTools
 from ..snapshot.run import SnapshotIo
@@ -163,6 +164,7 @@ def examine_host(io: RestoreIo, params: Mapping[str, Any]) -> dict[str, Any]:
         with open_database(params["snapshot"]) as database:
             result["snapshot"]["encryption_keys"] = database.encryption_keys()
             result["snapshot"]["admin_group"] = temporary_admin_group(database)
+        result["snapshot"]["compressible"] = is_compressible(params["snapshot"])
     return {
         **result,
         **cluster_facts(),

@@ -56,6 +56,7 @@ kube_control_plane_renew_stages: [files, pods, proof]
 kube_control_plane_renew_from: "{{ inventory_hostname }}"
 kube_control_plane_renew_gated: true
 kube_control_plane_restart_pods: []
+kube_control_plane_pods_graceful: true
 kube_control_plane_pods_timeout: 120
 kube_control_plane_pods_wait: true
 kube_control_plane_static_pods: >-

@@ -387,8 +387,12 @@ argument_specs:
     description:
       - Moves the manifests out of the kubelet's manifest directory and waits for the processes to exit. The pods stay stopped
         across reboots. Used during recovery, when safety checks are no longer possible.
-    options: &static_pods
-      kube_control_plane_static_pods:
+    options:
+      kube_control_plane_pods_graceful:
+        description: Give the pods time to hand over their work. Disable this only when the whole cluster stops.
+        type: bool
+        default: true
+      kube_control_plane_static_pods: &static_pods
         description: Components to stop or start.
         type: list
         elements: str
@@ -398,7 +402,8 @@ argument_specs:
     short_description: (Internal) Start the stopped static pods
     description: Starts the pods one at a time, etcd first, and waits for each to become healthy.
     options:
-      <<: *static_pods
+      kube_control_plane_static_pods: *static_pods
+      kube_control_plane_pods_timeout: *pods_timeout
       kube_control_plane_pods_wait:
         description: Wait until the pods are healthy. Disable this for etcd members that must start together.
         type: bool

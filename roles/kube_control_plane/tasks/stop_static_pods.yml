@@ -3,4 +3,5 @@
   quorum.kubeadm.static_pods_hold:
     state: stopped
     components: "{{ kube_control_plane_static_pods }}"
+    graceful: "{{ kube_control_plane_pods_graceful }}"
     timeout: "{{ kube_control_plane_pods_timeout }}"

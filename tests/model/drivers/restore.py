@@ -195,7 +195,7 @@ def _fence(run: Run, prefix: str) -> None:
         elif prefix == "kube_recover":
             reconcile.finish(machine)
     for machine in machines:
-        service.stop_pods(machine)
+        service.stop_pods(machine, graceful=False)
     for machine in run.reachable(run.hosts(f"{prefix}_kubelet")):
         machine.restart_kubelet()
 

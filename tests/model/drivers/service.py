@@ -29,12 +29,14 @@ def kubeadm(machine: Machine, action: str, documents: list[dict[str, Any]]) -> N
     kubeadm_run.run_plan(machine, plan, documents, kubeadm_run.KubeadmSecrets(), 0)
 
 
-def stop_pods(machine: Machine, names: Sequence[str] = COMPONENTS, *, temporary: bool = False) -> None:
+def stop_pods(
+    machine: Machine, names: Sequence[str] = COMPONENTS, *, temporary: bool = False, graceful: bool = True
+) -> None:
     machine.call("static_pods_hold stopped")
     if (machine.manifests() or machine.saved_manifests()) and not (temporary and machine.exists(STATIC_PODS_HOLD)):
         machine.write(STATIC_PODS_HOLD, RESTART if temporary else HOLD)
     machine.is_fenced |= not temporary and machine.etcd is not None
-    static_pods_hold.stop_pods(StaticPodRunner(machine, 0), names)
+    static_pods_hold.stop_pods(StaticPodRunner(machine, 0), names, graceful=graceful)
 
 
 def start_pods(machine: Machine, names: Sequence[str] = COMPONENTS, *, wait: bool = True) -> None:

@@ -34,7 +34,7 @@ def with_snapshot(folder: Path) -> Rehearsal:
             "pods": {"held": [], "known": ALL, "runs": ALL}}  # fmt: skip
     made.answers["etcd_restore"] = {"*": {**seen, "snapshot": FILE}}
     members = [made.world.member(name, alarms=[]) for name in PLANES]
-    made.answers["etcd_info"] = {"*": {"etcd": {"linearizable": True, "members": members, "voters": 3,
+    made.answers["etcd_info"] = {"*": {"etcd": {"linearizable": True, "members": members, "voters": 3, "findings": [],
                                                 "healthy_voters": 3, "cluster_id": "feedbeef"}}}  # fmt: skip
     return made
 
@@ -81,6 +81,8 @@ def test_all_is_prepared_before_anything_stops_and_all_has_stopped_before_anythi
     assert shared[0]["sha256"] == FILE["sha256"]
     claims = [call.host for call in plays.of("run_lock") if call.arguments.get("state") == "host_locked"]
     assert sorted(claims) == list(PLANES), "there is no API that could hold the lock"
+    assert {call.arguments.get("graceful") for call in plays.of("static_pods_hold")[:3]} == {False}
+    assert not plays.of("etcd_maintenance"), "there is no alarm to clear"
     assert "etcd feedbeef: cp1, cp2, cp3, with the same data." in plays.output
     assert "quorum.kubeadm.verify" in plays.output
 
@@ -88,6 +90,7 @@ def test_all_is_prepared_before_anything_stops_and_all_has_stopped_before_anythi
 def test_alarms_of_the_snapshot_are_cleared_before_the_api_servers_start(plays: Rehearsal) -> None:
     """etcd refuses writes while alarms are stored. A database that remains too full does not stop the restore."""
     full = {"failed": True, "msg": "It is not safe to run this maintenance on etcd now. Next: Delete objects"}
+    plays.answers["etcd_info"]["*"]["etcd"]["findings"] = [{"found": "the NOSPACE alarm of the removed member 1"}]
     plays.answers["etcd_maintenance"] = {"*": [{"steps": []}, full]}
     plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS)
     order = [
@@ -233,7 +236,12 @@ def test_quorum_recovery_is_recorded_on_the_survivor_and_ends_like_a_restore(pla
     }
     plays.answers["lb_backend"]["lb2"] = {"servers": {"cp1": {"admin": "drain"}}}
     options = f"snapshot={SNAPSHOT} confirm=give-up-cp2,cp3-and-all-after-revision-9"
+    plays.variables["kube_version"] = None
     assert plays.play("recover_quorum", "-e", options) == 0, plays.output[-3000:]
+    modules = [call.module for call in plays.calls]
+    assert "static_pods_hold" not in modules[modules.index("node_info") :], "the version is read once the API is back"
+    (reconciled,) = (call for call in plays.of("reconcile_step") if call.arguments["state"] == "reconciled")
+    assert "v1.36.3" in [document.get("kubernetesVersion") for document in reconciled.arguments["config"]]
     assert [call.host for call in plays.of("lb_backend") if call.arguments["state"] == "ready"] == ["lb2"]
     states = [call.arguments["state"] for call in plays.of("reconcile_step", "cp1")]
     assert states == ["recorded", "queried", "reconciled", "finished"]
