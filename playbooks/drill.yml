@@ -147,6 +147,12 @@
       register: __drill
       run_once: true
 
+    - name: Plan | Check that every local proxy keeps an API server
+      ansible.builtin.include_tasks: tasks/cluster/check_proxies.yml
+      vars:
+        proxies_stopping: ["{{ __drill.plan.host }}"]
+      when: __cluster.local_proxies is truthy and __drill.plan.host in __cluster.control_planes
+
     - name: Plan | Group the machine
       ansible.builtin.import_tasks: tasks/schedule.yml
       vars:

@@ -42,6 +42,12 @@
         service_stops: [api_server]
       when: inventory_hostname in __enable.plan.checked
 
+    - name: Check | Check that every local proxy keeps an API server
+      ansible.builtin.include_tasks: tasks/cluster/check_proxies.yml
+      vars:
+        proxies_stopping: "{{ __enable.plan.restarting }}"
+      when: __cluster.local_proxies is truthy and proxies_stopping is truthy
+
     - name: Check | Check that kubeadm-config can be updated
       quorum.kubeadm.encryption_enable:
         state: checked

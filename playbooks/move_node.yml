@@ -129,6 +129,12 @@
           vars:
             later_stages: "{{ __move_schedule.stages }}"
 
+    - name: Plan | Check that every local proxy keeps an API server
+      ansible.builtin.include_tasks: tasks/cluster/check_proxies.yml
+      vars:
+        proxies_stopping: ["{{ __moved_node }}"]
+      when: __cluster.local_proxies is truthy and __move.plan.takes_down
+
     - name: Plan | Check the control plane
       when: inventory_hostname == __moved_node and __move.plan.restarts
       any_errors_fatal: true

@@ -54,6 +54,13 @@
     - name: Check | Read the certificates, and plan the renewal
       ansible.builtin.import_tasks: tasks/renewal/plan.yml
 
+    - name: Check | Check that every local proxy keeps an API server
+      ansible.builtin.include_tasks: tasks/cluster/check_proxies.yml
+      vars:
+        proxies_stopping: "{{ __renewal.plan.restarting }}"
+        proxies_have_facts: false
+      when: __cluster.local_proxies is truthy and proxies_stopping is truthy
+
     - name: Check | Check that it is safe to restart each control plane and etcd member
       ansible.builtin.include_tasks: tasks/service/check.yml
       vars:

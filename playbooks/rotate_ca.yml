@@ -135,6 +135,12 @@
         service_stops: [api_server, etcd]
       when: inventory_hostname in __rotation.plan.checked_planes + __rotation.plan.checked_members
 
+    - name: Plan | Check that every local proxy keeps an API server
+      ansible.builtin.include_tasks: tasks/cluster/check_proxies.yml
+      vars:
+        proxies_stopping: "{{ __rotation.plan.restarting }}"
+      when: __cluster.local_proxies is truthy and proxies_stopping is truthy
+
     - name: Plan | Read the private keys
       quorum.kubeadm.ca_rotation_info:
         roles: "{{ __cluster.host_roles[inventory_hostname] }}"

@@ -42,6 +42,12 @@
         service_stops: [api_server]
       when: not __rotate.interrupted
 
+    - name: Check | Check that every local proxy keeps an API server
+      ansible.builtin.include_tasks: tasks/cluster/check_proxies.yml
+      vars:
+        proxies_stopping: "{{ __cluster.control_planes }}"
+      when: __cluster.local_proxies is truthy
+
     - name: Check | Check that no admission policy denies the rewrite
       quorum.kubeadm.encryption_rewrite:
         kubeconfig: "{{ __kube_api_kubeconfig }}"

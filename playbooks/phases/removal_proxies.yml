@@ -20,6 +20,14 @@
       run_once: true
       any_errors_fatal: true
 
+    - name: Plan | Check that the proxies that cannot be updated keep an API server
+      ansible.builtin.include_tasks: ../tasks/cluster/check_proxies.yml
+      vars:
+        proxies_stopping: "{{ __removal_proxies.plan.stopping }}"
+        proxies_permanently: true
+        proxies_exempt: "{{ __removal_proxies.plan.exempt }}"
+      when: proxies_stopping is truthy
+
     - name: Plan | Group the hosts
       ansible.builtin.import_tasks: ../tasks/schedule.yml
       vars:

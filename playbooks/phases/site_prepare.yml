@@ -150,6 +150,13 @@
             manual_nodes: "{{ __kube_preflight_plan.plan.etcd_outdated }}"
           when: __kube_preflight_plan.plan.etcd_outdated is truthy
 
+        - name: Plan | Check that every local proxy keeps an API server
+          ansible.builtin.include_tasks: ../tasks/cluster/check_proxies.yml
+          vars:
+            proxies_stopping: "{{ __kube_preflight_plan.plan.etcd_outdated }}"
+            proxies_exempt: "{{ __kube_preflight_plan.plan.proxies_outdated }}"
+          when: __cluster.local_proxies is truthy and proxies_stopping is truthy
+
         - name: Plan | Check the settings of CoreDNS
           ansible.builtin.include_tasks: ../tasks/cluster/core_addons.yml
           vars:

@@ -78,6 +78,7 @@ cluster:
         name: {description: The node's name., type: str}
         role: {description: V(control_plane) or V(worker)., type: str}
         ready: {description: Whether the Ready condition is True., type: bool}
+        created: {description: "When the node joined, in UTC.", type: str}
         kubelet_version: {description: "The version without a leading v, such as V(1.36.3).", type: str}
         runtime: {description: "The running container runtime, such as V(containerd://2.4.2).", type: str}
         addresses: {description: "Mappings with C(type), like V(InternalIP), and C(address).", type: list}

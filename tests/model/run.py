@@ -58,6 +58,10 @@ def task_failure(result: Mapping[str, Any], *, is_refusal: bool) -> TaskFailedEr
     return TaskFailedError("; ".join(details) or str(result.get("msg")), steps, is_refusal=is_refusal)
 
 
+def _loop_result(results: Mapping[str, Result]) -> Result:
+    return {"results": [{"ansible_loop_var": "item", "item": name, **result} for name, result in results.items()]}
+
+
 class Run:
     def __init__(self, world: World, playbook: str, options: Mapping[str, Any]) -> None:
         self.world, self.playbook, self.options = world, playbook, options
@@ -210,6 +214,17 @@ class Run:
     def check_unfinished(self, *, leaving: Sequence[str] = (), targets: Sequence[str] = ()) -> Result:
         return self.step("unfinished_check", leaving=list(leaving), targets=list(targets))
 
+    def check_proxies(self, stopping: Sequence[str], *, has_facts: bool = True, **more: Any) -> None:
+        """tasks/cluster/check_proxies.yml. `more` has the other options of the step proxy_check."""
+        if not (self.layout.local_proxies and stopping):
+            return
+        self.register_once(registers.INSPECTED_API, self.cluster_info())
+        reads = self.step("proxy_scope", has_facts=has_facts, exempt=more.get("exempt", []))["reads"]
+        for host in self.play_hosts:
+            nodes = {name: modules.node_info(self.world.machines[name]) for name in reads.get(host, ())}
+            self.register(registers.INSPECTED_PROXIES, {host: _loop_result(nodes)})
+        self.step("proxy_check", stopping=list(stopping), has_facts=has_facts, **more)
+
     def cluster_info(self) -> Result:
         return modules.cluster_info(self.world, self.layout.api_urls)
 
@@ -229,6 +244,4 @@ class Run:
             self.read_hosts(self.play_hosts)
         self.register_once(registers.INSPECTED_API, self.cluster_info())
         self.register_once(registers.INSPECTED_ETCD, self.etcd_info())
-        states = self.balancer_states() if balancers else {}
-        queries = [{"ansible_loop_var": "item", "item": name, **state} for name, state in states.items()]
-        self.register_once(registers.INSPECTED_BALANCERS, {"results": queries})
+        self.register_once(registers.INSPECTED_BALANCERS, _loop_result(self.balancer_states() if balancers else {}))

@@ -5,14 +5,17 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook
 from tests.model.actions import Action, Create, Destroy, Enlist, Play, PowerOff, PowerOn, Set, Unlist
 from tests.model.invariants import stranded_nodes
 from tests.model.inventory import PROXIES, VIP_VARIABLE
 from tests.model.rules import BASIC_OPERATIONS, OPERATIONS
 from tests.model.scenario import Scenario
-from tests.model.simulation import PASSED
+from tests.model.simulation import PASSED, REFUSED
 from tests.model.state_machine import Coverage, search
 from tests.model.states import try_pair
 
@@ -35,6 +38,45 @@ def test_a_worker_that_misses_the_replacement_of_every_control_plane_is_repaired
     scenario.do(PowerOn("w1"))
     assert list(stranded_nodes(scenario.world)) == ["the proxy on w1 has no live backend"]
     assert [action.playbook for action in scenario.recovery() if isinstance(action, Play)] == ["site"]
+
+
+def stale_worker(*replaced: str, encrypted: bool = True) -> Scenario:
+    """w1 was off while these control planes were replaced."""
+    scenario = Scenario(replace(PROXIES_ONLY, encrypted=encrypted), PowerOff("w1"))
+    for old, new in zip(replaced, ("cp4", "cp5")):
+        passes(scenario, Enlist(new), Play("replace_node", nodes=old, replacement=new), Unlist(old))
+    scenario.do(PowerOn("w1"))
+    assert "w1" in scenario.world.working_kubelets
+    return scenario
+
+
+@pytest.mark.parametrize(
+    "name", ["reboot", "maintain", "upgrade", "restart", "renew", "rotate-ca", "rotate-key", "enable-encryption"]
+)
+def test_the_last_api_server_that_a_proxy_knows_is_not_stopped(name: str) -> None:
+    scenario = stale_worker("cp1", "cp2", encrypted=name != "enable-encryption")
+    refusal = scenario.do(*OPERATIONS[name])
+    assert (refusal.status, refusal.steps) == (REFUSED, ())
+    assert "w1: its proxy has missed a change of the control planes, and loses the API when cp3" in refusal.message
+    repair, _rerun = refusal.next_steps[0].alternatives[0]
+    assert repair == Playbook("repair_node", nodes="w1")
+    passes(scenario, Play("repair_node", nodes="w1"), OPERATIONS[name][-1])
+
+
+@pytest.mark.parametrize(
+    ("replaced", "actions"),
+    [
+        (["cp1", "cp2"], [Play("reboot", nodes="cp4")]),
+        (["cp1"], [Play("reboot", nodes="cp3")]),
+        (["cp1", "cp2"], [PowerOff("w1"), Play("reboot", nodes="cp3")]),
+        (["cp1", "cp2"], [Enlist("cp6"), Play("replace_node", nodes="cp3", replacement="cp6")]),
+    ],
+    ids=["another-server", "knows-two", "dead-worker", "updated-first"],
+)
+def test_a_stale_proxy_that_loses_nothing_stops_no_run(replaced: list[str], actions: list[Action]) -> None:
+    outcome = stale_worker(*replaced).do(*actions)
+    assert outcome.has_finished, outcome.message
+    assert outcome.steps
 
 
 @pytest.mark.slow

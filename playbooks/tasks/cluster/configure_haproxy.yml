@@ -2,6 +2,7 @@
 # Configures HAProxy on a load balancer or a node with a local proxy, and keepalived on a load balancer.
 #   haproxy_ca                the cluster's CA
 #   haproxy_second_endpoint   the previous endpoint, while change_endpoint has not retired it
+#   haproxy_local_port        optional: the port of the local proxy, if it is not the inventory's
 #   haproxy_tasks             optional: another entry point of the role
 - name: cluster | configure_haproxy | Configure HAProxy and keepalived
   ansible.builtin.include_role:
@@ -13,7 +14,7 @@
     kube_lb_ca: "{{ haproxy_ca }}"
     kube_lb_backends: "{{ __cluster.control_plane_addresses }}"
     kube_lb_serves_vip: "{{ inventory_hostname in __cluster.load_balancers }}"
-    kube_lb_local_port: "{{ kube_local_proxy_port if inventory_hostname in __cluster.local_proxies else 0 }}"
+    kube_lb_local_port: "{{ haproxy_local_port | default(kube_local_proxy_port) if inventory_hostname in __cluster.local_proxies else 0 }}"
     # On a control plane, the API server has its own port.
     kube_lb_other_local_ports: >-
       {{ (haproxy_second_endpoint | default({})).local_ports | default([])

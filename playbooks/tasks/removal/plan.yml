@@ -97,6 +97,13 @@
     manual_nodes: "{{ __cluster.control_planes | reject('in', removal_names | quorum.kubeadm.as_list) | list }}"
   when: removal_replacement is falsy and removal_names | quorum.kubeadm.as_list | intersect(__cluster.etcd_machines) is truthy
 
+- name: removal | plan | Check that every local proxy keeps an API server while they restart
+  ansible.builtin.include_tasks: ../cluster/check_proxies.yml
+  vars:
+    proxies_stopping: "{{ __removal.schedule.restarting }}"
+    proxies_exempt: "{{ __removal.schedule.names }}"
+  when: __cluster.local_proxies is truthy and proxies_stopping is truthy
+
 - name: removal | plan | Group the hosts by the plan
   ansible.builtin.import_tasks: ../schedule.yml
   vars:

@@ -3,7 +3,16 @@
   quorum.kubeadm.machine_step:
     step: repair
     repairs: "{{ __inputs.repairs }}"
-  when: __inputs.repairs is defined
+  when: __inputs.repairs | default([]) is truthy
+
+- name: repair | machine | Give the local proxy the current control planes
+  ansible.builtin.include_tasks: ../cluster/configure_haproxy.yml
+  vars:
+    # The inventory may already have the port of a planned change. During a CA rotation, the node's own bundle is the right one.
+    haproxy_local_port: "{{ __kube_preflight_node.node.origin.haproxy.local_port }}"
+    haproxy_ca: "{{ __kube_preflight_node.node.origin.haproxy.ca_pem }}"
+    haproxy_second_endpoint: {}
+  when: __inputs.updates_proxy | default(false)
 
 - name: repair | machine | Restore the named files
   ansible.builtin.include_tasks: files.yml

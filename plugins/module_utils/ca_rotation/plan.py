@@ -361,6 +361,8 @@ class _Planner:
             # These hosts are checked before the first change, and again before each restart.
             "checked_planes": [] if down or skips_checks else sorted(due[CONTROL_PLANE]),
             "checked_members": [] if skips_checks else sorted(due[ETCD]),
+            # The control planes that a local proxy must be able to spare. In an emergency, site cannot update one.
+            "restarting": [] if is_emergency else sorted(due[CONTROL_PLANE]),
             "restarts_etcd": ETCD in restarted_pods(self.subjects) and self._is_stacked(),
             "token_secrets": self._reissues_token_secrets(),
             "summary": self.summary(),

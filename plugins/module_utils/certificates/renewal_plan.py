@@ -80,6 +80,7 @@ class RenewalPlan:
     etcd_source: str = ""  # external etcd host that signs the control planes' client certificates
     checked_first: tuple[str, ...] = ()  # hosts whose safety check also runs before the first change
     restarts_etcd: bool = True  # false if that would cost the quorum that the new files have just brought back
+    restarting: tuple[str, ...] = ()  # hosts that the local proxies must be able to spare
 
     @property
     def stages(self) -> list[str]:
@@ -111,6 +112,7 @@ class RenewalPlan:
             "gate_seconds": self.gate_seconds,
             "etcd_source": self.etcd_source,
             "checked_first": list(self.checked_first),
+            "restarting": list(self.restarting),
         }
 
 
@@ -153,7 +155,15 @@ def plan_renewal(
     report = _report(ordered, mode, api_down)
     report += [FILES_ONLY] if files_only else [ETCD_STAYS] if expired and not restarts_etcd and not source else []
     checked_first = _checked_first(ordered, mode)
-    return RenewalPlan(mode, api_down, tuple(report), tuple(refusals), groups, source, checked_first, restarts_etcd)
+    restarting = _restarting(ordered, mode)
+    return RenewalPlan(
+        mode, api_down, tuple(report), tuple(refusals), groups, source, checked_first, restarts_etcd, restarting
+    )
+
+
+def _restarting(hosts: Sequence[HostRenewal], mode: str) -> tuple[str, ...]:
+    """An outdated local proxy must not delay the renewal of expired certificates, which site needs to update it."""
+    return tuple(host.name for host in hosts if host.needs("restarts") and mode == ROLLING)
 
 
 def _checked_first(hosts: Sequence[HostRenewal], mode: str) -> tuple[str, ...]:

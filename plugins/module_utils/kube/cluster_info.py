@@ -29,6 +29,7 @@ def node(obj: Object) -> dict[str, Any]:
         "name": parsed.name,
         "role": "control_plane" if _CONTROL_PLANE in labels else "worker",
         "ready": parsed.ready,
+        "created": str(metadata.get("creationTimestamp") or ""),
         "kubelet_version": parsed.version.lstrip("v"),
         "runtime": str((status.get("nodeInfo") or {}).get("containerRuntimeVersion") or ""),
         "addresses": [{"type": entry["type"], "address": entry["address"]} for entry in status.get("addresses") or []],

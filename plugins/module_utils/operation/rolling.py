@@ -17,8 +17,9 @@ from .checks import REDUNDANT, Snapshot
 from .duration import describe_duration
 from .order import ROLL_GROUP, RollOptions
 from .plan import OperationPlan, PlanTable
+from .proxy_check import check_proxies
 from .schedule import Roll, Work, candidates, schedule
-from .snapshot import BALANCER, ETCD, Machine
+from .snapshot import BALANCER, CONTROL_PLANE, ETCD, Machine
 
 DEFAULT_WORK = Work()
 
@@ -147,6 +148,13 @@ def _check_availability(snapshot: Snapshot, options: RollOptions, work: Work, ro
         yield from checks.check_external_quorum(snapshot)
     roles = [role for role in work.stopped_roles if role in REDUNDANT]
     yield from checks.check_downtime(snapshot, changing, work.noun, allowed=options.allow_downtime, roles=roles)
+    # An API server also stops serving with its stacked etcd member.
+    yield from check_proxies(
+        snapshot,
+        changing if CONTROL_PLANE in roles else restarting,
+        returning={*roll.unfinished, *work.repairs}.intersection(roll.order.hosts),
+        allow_downtime=options.allow_downtime,
+    )
     if BALANCER in roles:
         yield from checks.check_evictions(snapshot, changing, roll.unfinished, work.noun)
 

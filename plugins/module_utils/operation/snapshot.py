@@ -51,6 +51,9 @@ class ApiNode:
     # Whether a playbook has cordoned it. An operator's cordon sets only `unschedulable`.
     cordoned: bool = False
     taints: tuple[Taint, ...] = ()
+    addresses: tuple[str, ...] = ()
+    # When it joined, in the API's format, which sorts by time.
+    created: str = ""
 
 
 @dataclass(frozen=True)
@@ -157,6 +160,8 @@ class ClusterSnapshot(Generic[MachineT_co]):
     has_local_proxies: bool = False
     # The nodes that run a proxy. These are never in `balancers`, unless they also serve the VIP.
     local_proxies: tuple[str, ...] = ()
+    # The addresses of the API servers in each proxy that could be read. Empty if the node does not have one yet.
+    proxy_backends: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
     def extended(self, extend: Callable[[Machine], ExtendedT]) -> ClusterSnapshot[ExtendedT]:
         """The same cluster, with an operation's own facts added to each machine."""

@@ -38,6 +38,7 @@ def proxy_inputs(request: RemovalRequest, turn: str, proxies: Sequence[str]) -> 
         "read": list(dict.fromkeys(read)),
         "nodes": nodes,
         "turn": "" if keeps_backend or all(machine.state in STAYING for machine in leaving) else turn,
+        "changed": list(filter(None, (*request.names, request.replacement))),
         "serving": [one.name for one in leaving if one.state == ALIVE and one.name in request.cluster.live_apis],
     }
 
@@ -47,13 +48,26 @@ def _has_failed(request: RemovalRequest, name: str) -> bool:
 
 
 def plan_proxies(
-    facts: Mapping[str, NodeInfo], nodes: Sequence[str], *, turn: str, serving: Collection[str]
+    facts: Mapping[str, NodeInfo],
+    nodes: Sequence[str],
+    *,
+    turn: str,
+    serving: Collection[str],
+    changed: Sequence[str] = (),
 ) -> OperationPlan:
-    """turn: when the control plane is removed, or "" if its backend stays. serving: those whose API server is up."""
+    """turn: when the control plane is removed, or "" if its backend stays. serving: those whose API server is up.
+
+    changed: the machines that leave or join.
+    """
     update = plan_proxy_update(nodes, facts)
     groups: dict[str, Sequence[str]] = {}
     if turn:
         groups[GROUP.format(turn=turn, part="proxies")] = update.hosts
         groups[GROUP.format(turn=turn, part="api_server")] = list(serving)
     lines = [f"Local proxies to update: {len(update.hosts)} of {len(nodes)}."]
-    return OperationPlan(update.findings, lines, groups, values={"missed": list(update.missed)}).unless_refused()
+    values = {
+        "missed": list(update.missed),
+        "stopping": list(serving) if turn else [],
+        "exempt": [*changed, *update.hosts],
+    }
+    return OperationPlan(update.findings, lines, groups, values=values).unless_refused()

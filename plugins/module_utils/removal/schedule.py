@@ -36,6 +36,11 @@ class RemovalSchedule:
             "balancers_to_drain": {
                 name: planned["drained_balancers"] if name in self._hosts_with(CONTROL_PLANE) else [] for name in names
             },
+            "restarting": [
+                entry["name"]
+                for entry in planned["groups"]
+                if GROUP.format(turn=self.plan.turn, part="outdated") in entry["groups"]
+            ],
             "removed_before_join": self._removed_before_join,
             "removed_before_prepare": self._removed_before_join if self.plan.turn == FIRST else "",
         }

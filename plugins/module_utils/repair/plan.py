@@ -18,6 +18,7 @@ from ..operation import checks
 from ..operation.checks import Snapshot
 from ..operation.order import ROLL_GROUP, RollOptions, roll_order, select
 from ..operation.plan import OperationPlan, PlanTable
+from ..operation.proxy_check import missing_servers
 from ..operation.snapshot import BALANCER, CONTROL_PLANE, ETCD, Machine
 from ..site.maintenance import KUBELET
 from ..verify.checks import HostResults, check_services
@@ -49,6 +50,13 @@ def _broken_proxies(snapshot: Snapshot, reports: Mapping[str, Any]) -> list[Row]
     return [row for row in check_local_proxies(hosts) if row.status == "fail"]
 
 
+def _outdated_proxies(snapshot: Snapshot, machines: Sequence[Machine]) -> dict[str, str]:
+    """The finding for each proxy that gets the current backends. site knows how to keep a VIP or a second endpoint."""
+    simple = (one for one in machines if BALANCER not in one.roles and not one.facts.kubernetes.endpoint_change)
+    missing = {machine.name: missing_servers(snapshot, machine) for machine in simple}
+    return {name: f"its proxy lacks {host_list(servers)}" for name, servers in missing.items() if servers}
+
+
 def _for_silent_node(machine: Machine) -> Repairs:
     """A runtime or a kubelet can be stuck although it responds. That is only a guess, so the node must be named."""
     if machine.node is None or machine.node.ready:
@@ -60,11 +68,12 @@ def _in_order(repairs: Repairs) -> list[LightRepair]:
     return sorted(repairs, key=lambda repair: (list(TITLES).index(repair.action), repair.target))
 
 
-def _inputs(machine: Machine, repairs: Repairs) -> dict[str, Any]:
+def _inputs(machine: Machine, repairs: Repairs, *, updates_proxy: bool) -> dict[str, Any]:
     restarts = any(repair.action in (RESTART, RESTART_AGENT) for repair in repairs)
     return {
         "changes": True,
         "repairs": [asdict(repair) for repair in _in_order(repairs)],
+        "updates_proxy": updates_proxy,
         # Starting what is down needs no turn, and may be what brings the API back.
         "stops": [KUBELET] if restarts and machine.node else [],
     }
@@ -92,28 +101,30 @@ def plan_repairs(snapshot: Snapshot, options: RollOptions, reports: Mapping[str,
         machine.name: diagnosed.get(machine.name) or (_for_silent_node(machine) if machine.name in guessed else {})
         for machine in machines
     }
-    sick = [machine for machine in machines if needed[machine.name]]
+    outdated = _outdated_proxies(snapshot, machines)
+    sick = [machine for machine in machines if needed[machine.name] or machine.name in outdated]
     # Every node reaches the API through the load balancers.
     order = roll_order(sick, snapshot.etcd, snapshot.vip, options.pools, first=[snapshot.names(BALANCER)])
     rows = [[name, needed[name][repair], str(repair)] for name in order.hosts for repair in _in_order(needed[name])]
+    rows += [[name, found, "update the backends of HAProxy"] for name, found in outdated.items()]
     lines: list[str | PlanTable] = [
         f"Repair: {counted(len(sick), 'machine')}. Pods keep running.",
         PlanTable(["HOST", "FOUND", "REPAIR"], rows),
     ]
-    if others := [name for name, repairs in needed.items() if not repairs and (name in named or not sick)]:
+    if others := [name for name in needed if name not in order.hosts and (name in named or not sick)]:
         lines.append(
             NextStep(f"No light repair applies to {host_list(others)}. For other causes, run ", Playbook("verify"))
         )
     lines += [
         NextStep(f"{row.subject}: {row.found}. ", row.next_step)
         for row in proxies
-        if row.subject in needed and not row.repair
+        if row.subject in needed and not (row.repair or row.subject in outdated)
     ]
     essential = [machine.name for machine in snapshot.responding if checks.is_essential(snapshot, machine)]
     return OperationPlan(
         findings=sorted([*_unreachable(snapshot, selected, named), *checks.check_identities(snapshot)]),
         lines=lines,
         groups={ROLL_GROUP: order.hosts, VERIFIED_GROUP: [*order.hosts, *essential] if sick else []},
-        inputs={machine.name: _inputs(machine, needed[machine.name]) for machine in sick},
+        inputs={one.name: _inputs(one, needed[one.name], updates_proxy=one.name in outdated) for one in sick},
         values={"serial": order.serial},
     )

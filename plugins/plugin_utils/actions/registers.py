@@ -82,6 +82,8 @@ INSPECTED_ETCD = "__inspected_etcd"
 INSPECTED_BALANCERS = "__inspected_balancers"
 INSPECTED_DRAINS = "__inspected_drains"
 ADDON_GATES = "__addon_gates"
+# tasks/cluster/check_proxies.yml. Each host of the play has a share of the nodes.
+INSPECTED_PROXIES = "__inspected_proxies"
 
 # Rolling changes.
 MACHINE_STATE = "__machine"

@@ -51,6 +51,7 @@ def decide(given: Mapping[str, Any], hostvars: Mapping[str, Any]) -> tuple[dict[
         "donor": plan.donor,
         # While one API server is down, the others cannot pass the safety check. It is repeated before each restart.
         "checked": list(plan.encrypt) if is_settled else [],
+        "restarting": list(plan.encrypt),
         "groups": {
             "kube_encryption_decrypt": list(plan.decrypt),
             "kube_encryption_encrypt": list(plan.encrypt),

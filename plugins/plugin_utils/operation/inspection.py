@@ -6,12 +6,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timezone
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import first
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import split_endpoint
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import parse_etcd_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.webhooks import webhook_findings
@@ -83,7 +84,12 @@ class Inspection:
             wants_eviction_guard=self.wants_eviction_guard,
             has_local_proxies=self.has_local_proxies,
             local_proxies=tuple(self.local_proxies),
+            proxy_backends=self._proxy_backends(),
         )
+
+    def _proxy_backends(self) -> dict[str, tuple[str, ...]]:
+        results = {name: self.hosts.get(name) or {} for name in self.local_proxies}
+        return {name: _backends(result["node"]) for name, result in results.items() if "node" in result}
 
     def _machine(self, name: str, node: ApiNode | None) -> Machine:
         result = self.hosts.get(name) or {}
@@ -115,7 +121,15 @@ def _node(node: Result) -> ApiNode:
         unschedulable=bool(node.get("unschedulable")),
         cordoned=bool(node.get("cordoned")),
         taints=tuple(Taint(taint["key"], taint["effect"]) for taint in node.get("taints") or ()),
+        addresses=tuple(entry["address"] for entry in node.get("addresses") or ()),
+        created=str(node.get("created") or ""),
     )
+
+
+def _backends(node: Result) -> tuple[str, ...]:
+    config = (node.get("origin") or {}).get("haproxy") or {}
+    servers = config["backends"].values() if config.get("local_port") else ()
+    return tuple(split_endpoint(server)[0] for server in servers)
 
 
 def _balancer(name: str, result: Result) -> LoadBalancer:
@@ -157,6 +171,15 @@ def read_inspection(task_vars: Mapping[str, Any]) -> Inspection:
         has_local_proxies=bool(layout.get("local_proxy_url")),
         local_proxies=plain(layout.get("local_proxies") or []),
         wants_eviction_guard=wants_eviction_guard(layout["control_plane_urls"], task_vars["hostvars"]),
+    )
+
+
+def read_play_inspection(task_vars: Mapping[str, Any], *, has_facts: bool) -> Inspection:
+    """Without the facts that an earlier playbook of the same run has left, which may have changed the hosts since."""
+    inspection = read_inspection(task_vars)
+    current = set(task_vars["ansible_play_hosts_all"] if has_facts else ())
+    return replace(
+        inspection, hosts={name: read for name, read in inspection.hosts.items() if read and name in current}
     )
 
 

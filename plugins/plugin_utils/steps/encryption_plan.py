@@ -11,7 +11,7 @@ keys, or if two keys share a name.
 
 Options:
     operation: `enable` plans how a cluster starts to encrypt, from the results of `encryption_enable`. Its plan has the
-        `donor` of the key, and the hosts that can be `checked` for a safe restart up front.
+        `donor` of the key, the `restarting` hosts, and those that can be `checked` for a safe restart up front.
     stage: The next step. Before `promote` all API servers must read `new`. Before `rewrite` all of them must encrypt
         with it. Before `drop` no value in etcd may need another key. `finish` is the last stage of `operation=enable`,
         and requires that no Secret in etcd is plaintext.

@@ -52,7 +52,8 @@ Results:
         the same name, and `silenced` the machines whose alerts are silenced. `monitors` and `backup_peers` are the
         remaining hosts to reconfigure. `balancers_to_drain` maps each machine to the load balancers that must stop
         sending requests to it. `removed_before_prepare` and `removed_before_join` name the old machine if it is gone by
-        that stage. `due` lists the other machines that await their replacement.
+        that stage. `due` lists the other machines that await their replacement, and `restarting` the control planes
+        whose API server gets other etcd endpoints.
     proxies: The option of `removal_proxies`. Empty unless a control plane leaves a cluster with local proxies.
     findings: All findings, each with host, check, level (fatal or warning), found and next_step.
 """

@@ -8,7 +8,7 @@ Options:
 
 Results:
     findings: The nodes whose proxy cannot be updated.
-    plan: `missed`, the nodes that did not respond.
+    plan: `missed`, the nodes that did not respond. `stopping` and `exempt` are the options of `proxy_check`.
     members: The loop of tasks/schedule.yml.
 """
 
@@ -35,4 +35,6 @@ class Step(OperationStep):
         given = options["proxies"]
         results = host_results(task_vars, given["nodes"], PREFLIGHT_FACTS)
         facts = {name: parse_node_info(name, result["node"]) for name, result in results.items() if "node" in result}
-        return plan_proxies(facts, given["nodes"], turn=given["turn"], serving=given["serving"])
+        return plan_proxies(
+            facts, given["nodes"], turn=given["turn"], serving=given["serving"], changed=given["changed"]
+        )

@@ -31,7 +31,7 @@ Results:
         `groups` lists the hosts of each play, in order. `checked_first`, the hosts whose safety check also runs before
         the first change. `stages` for the control planes, as in `certificate_renewal`; `gate_seconds`, how long to wait
         until a safety check allows the next restart; `etcd_source`, an external etcd machine that signs the control
-        planes' client certificates, or empty.
+        planes' client certificates, or empty; `restarting`, the hosts that the local proxies must be able to spare.
 """
 
 from __future__ import annotations

@@ -139,6 +139,7 @@ def enable_encryption(run: Run) -> None:
     plan = _begin(run, _query_mode)["plan"]
     for name in plan["checked"]:
         check(run, name, ["api_server"])
+    run.check_proxies(plan["restarting"])
     for machine in _out_of_service(run, "kube_encryption_decrypt"):
         source = None if machine.name == plan["donor"] else _read_config(run.machine(plan["donor"]))
         with _enabling_host(machine) as host:
@@ -170,6 +171,7 @@ def rotate_encryption_key(run: Run) -> None:
     plan = result["plan"]
     for name in () if result["interrupted"] else run.layout.control_planes:
         check(run, name, ["api_server"])
+    run.check_proxies(run.layout.control_planes)
     _restart_with_keys(run, "kube_rotate_add", plan["keys"], plan["donor"])
     if run.hosts("kube_rotate_promote_check"):
         _stage(run, _query_keys, "promote", new=plan["new"])

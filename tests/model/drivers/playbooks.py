@@ -14,6 +14,7 @@ from tests.model.drivers import (
     records_only,
     removal,
     renewal,
+    repair,
     restore,
     rolling,
     rotate_ca,
@@ -45,6 +46,7 @@ DRIVERS: dict[str, Callable[[Run], None]] = {
     "enable_encryption": encryption.enable_encryption,
     "rotate_encryption_key": encryption.rotate_encryption_key,
     "migrate_cni": pod_network.migrate_cni,
+    "repair_node": repair.repair_node,
     "verify": verify.verify_playbook,
     **dict.fromkeys(("move_node", "adopt", "drill"), records_only.leave_record),
 }

@@ -39,6 +39,7 @@ def _plan(run: Run, names: list[str], replacement: str) -> dict[str, Any]:
     if hosts := run.hosts("kube_removal_proxy_nodes"):
         run.read_hosts(hosts)
         planned = run.step("removal_proxies", proxies=removal["proxies"])
+        run.check_proxies(planned["plan"]["stopping"], permanently=True, exempt=planned["plan"]["exempt"])
         run.schedule(planned["members"])
         run.printed += (read_step(finding, "next_step") for finding in planned["findings"])
     return removal

@@ -141,6 +141,7 @@ def _restart(run: Run, machine: Machine, stages: list[str], *, api_down: bool) -
 
 def renew_certificates(run: Run) -> None:
     plan, world = _plan(run), run.world
+    run.check_proxies(plan["restarting"], has_facts=False)
     for name in plan["checked_first"]:
         check(run, name, ["api_server", "etcd"])
     for machine in run.play("kube_renew_files"):

@@ -99,6 +99,7 @@ def _plan(run: Run) -> tuple[Plan, Plan]:
     service.undo_drain(run, plan["undrained"])
     for name in plan["checked_planes"]:
         check(run, name, ["api_server", "etcd"])
+    run.check_proxies(plan["restarting"])
     for name in plan["holders"]:
         keys = {"current": hosts[name].files.current_keys(), "stored": hosts[name].files.stored_keys()}
         run.register(registers.CA_ROTATION_HOST_KEYS, {name: {"rotation": keys}})

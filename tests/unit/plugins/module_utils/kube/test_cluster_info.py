@@ -21,6 +21,7 @@ def test_a_node_that_has_only_a_name_has_every_key() -> None:
         "name": "w1",
         "role": "worker",
         "ready": False,
+        "created": "",
         "kubelet_version": "",
         "runtime": "",
         "addresses": [],
