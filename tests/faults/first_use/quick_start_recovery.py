@@ -35,6 +35,7 @@ OUTAGE_RATE = 1.0
 PLAYBOOK_COMMAND = re.compile(r"ansible-playbook quorum\.kubeadm\.\w+ .*")
 CONFIRMED_COMMAND = re.compile(r"ansible-playbook .* -e confirm=.*")
 CONFIRMATION = re.compile(r"-e confirm=[\w,-]*\w")
+NOTICE = re.compile(r"^.*kubeconfig: .*", re.MULTILINE)
 NEXT = "Next, run these commands in order:"
 PRINTED = "printed.json"
 # The runbook's name for each file of a backup set, by its suffix.
@@ -55,16 +56,13 @@ def printed_commands(output: str) -> list[str]:
     return [command.strip() for command in PLAYBOOK_COMMAND.findall(output.partition(NEXT)[2])]
 
 
-def kubeconfig_lines(output: str) -> list[str]:
-    return [line.strip() for line in output.splitlines() if re.search(r"kubeconfig|\.kube/config", line, re.IGNORECASE)]
-
-
 def expect_move(lab: QuickStartLab, output: str, dead: Sequence[str]) -> None:
     """The output must say in one line where the kubeconfig points now, and kubectl must work."""
-    host, lines = lab.current_host(), kubeconfig_lines(output)
+    host, lines = lab.current_host(), NOTICE.findall(output)
     require(host not in dead, f"the kubeconfig still points to {host}")
     lab.kubectl("get", "nodes")
-    lab.expect(len(lines) == 1 and host in lines[0], f"instead of one line on the move to {host}, it printed {lines}")
+    is_announced = len(lines) == 1 and f"now uses {host}" in lines[0]
+    lab.expect(is_announced, f"instead of one line on the move to {host}, the run printed {lines}")
 
 
 def lose_current_host(lab: QuickStartLab) -> None:
