@@ -13,7 +13,8 @@ from typing import Any
 
 from ..common.next_steps import CONTROLLER, NextStep, Shell
 
-NEXT = "Next, run these commands in order. If a replacement machine is not ready yet, leave its command for later:"
+NEXT = "Next, run these commands in order:"
+LATER = "If a replacement machine is not running yet, leave its command for later."
 OLD_TOKENS = NextStep(
     "This cluster's keys have been rotated. If the snapshot is from before a rotation of the service "
     "account key, its token Secrets are no longer valid and have to be reissued: delete and recreate "
@@ -37,6 +38,7 @@ def restore_summary(
         f"Nodes that are not in the inventory: {_listed(sorted(restored.difference(inventory_nodes)))}",
         f"Nodes that are not in the snapshot: {_listed(sorted(set(inventory_nodes) - restored))}",
         "The old data is kept as /var/lib/etcd/member-removed-TIME. Delete it when everything works.",
+        *([LATER] if plan.get("lost") else []),
         NEXT,
         *plan["next"],
     ]
@@ -48,6 +50,7 @@ def recovery_summary(plan: Mapping[str, Any], cluster: Mapping[str, Any]) -> lis
         f"etcd has a single member on {plan['survivor']}. It tolerates no failure until other members have joined.",
         f"Lost members: {_listed(plan['others'])}",
         f"Nodes that are not ready: {_listed(node['name'] for node in cluster['nodes'] if not node['ready'])}",
+        LATER,
         NEXT,
         *plan["next"],
     ]
