@@ -63,6 +63,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.systemd import ENABLED
+from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.in_service import servers_in_service
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power import health
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.os_packages import list_updates, package_manager
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.reboot_needed import reboot_reasons
@@ -84,7 +85,7 @@ def read_machine(host: Host, params: dict[str, Any], *, check_mode: bool) -> dic
             name: {"active": "active" if unit.is_running else unit.active, "starts_at_boot": unit.enabled in ENABLED}
             for name, unit in units.items()
         },
-        "backends_up": health.servers_in_service() if health.BALANCER in params["roles"] else 0,
+        "backends_up": servers_in_service() if health.BALANCER in params["roles"] else 0,
     }
     if params["reboot_reasons"]:
         machine["reboot_reasons"], machine["reboot_check_problem"] = reboot_reasons(host, package_manager(host))

@@ -17,6 +17,7 @@ from urllib.parse import urlsplit
 from ..common.next_steps import NextStep, Playbook
 from ..common.urls import https_url
 from ..errors import InputError
+from ..etcd.control_plane_check import MIN_BACKENDS
 from ..etcd.options import OPTIONS, connector
 from ..host.kubernetes import etcd_servers
 from ..host.lock import operation
@@ -29,10 +30,11 @@ from ..kubeadm.kubelet import KubeletService
 from ..kubeadm.node_health import NodeHealthCheck
 from ..kubeadm.node_settled import wait_until_settled
 from ..kubeadm.static_pod_host import health_error
+from ..load_balancer.in_service import servers_behind
 from ..run_lock import host_lock_file as run_claim
 from ..run_lock.lease_holder import LeaseHolder
 from ..run_lock.lock import LockHolder, RunIdentity
-from .host import RenewalHost, RenewalSettings, served_serial
+from .host import RenewalHost, RenewalSettings
 from .host_renewal_plan import HostRenewalPlan, RenewalFacts
 from .host_renewal_run import RenewalRunner
 from .inventory import ETCD
@@ -124,13 +126,14 @@ class TimerHost:
         if ETCD not in self._config.roles:
             files |= {"cert": f"{API_CLIENT}.crt", "key": f"{API_CLIENT}.key"}
             urls = etcd_servers(KubeadmHost().read(MANIFEST))
-        vip = urlsplit(self._config.endpoints[0])
+        url = urlsplit(self._config.endpoints[0])
+        endpoint, own_server = (str(url.hostname), url.port or 443), (self._config.address, self._config.api_port)
         clients = ClusterClients(
             self._api(30),
             connector(files),
             urls,
             api_ready=lambda address: not health_error(f"{https_url(address, self._config.api_port)}/readyz"),
-            served_serial=lambda: served_serial(str(vip.hostname), vip.port or 443),
+            backends_up=lambda: servers_behind(endpoint, own_server, MIN_BACKENDS),
         )
         RestartSafetyCheck(clients, self._config).require(restarts)
 

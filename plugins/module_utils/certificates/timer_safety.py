@@ -3,9 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Safety checks that a control plane runs before restarting itself, using only the Kubernetes API and etcd.
 
-Controller managers and schedulers on other hosts listen only on loopback, so their pod readiness is used instead. The
-API servers behind HAProxy are counted by the distinct certificates served at the local proxy or the VIP, since each
-control plane has a different one.
+Controller managers and schedulers on other hosts listen only on loopback, so their pod readiness is used instead.
 """
 
 from __future__ import annotations
@@ -14,7 +12,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..etcd.control_plane_check import MIN_BACKENDS, ControlPlane
+from ..etcd.control_plane_check import ControlPlane
 from ..etcd.health import Sample, observe
 from ..etcd.maintenance import MaintenanceRequest, plan_maintenance, run_plan
 from ..etcd.member_probe import Connect
@@ -30,8 +28,6 @@ from .timer_plan import TimerConfig
 PODS = "/api/v1/namespaces/kube-system/pods"
 LABEL = "node-role.kubernetes.io/control-plane"
 LOOPBACK = ("kube-controller-manager", "kube-scheduler")
-# HAProxy balances round-robin with other clients, so try several times to reach every backend.
-CONNECTIONS_PER_HOST = 6
 MOVE_SECONDS = 60.0
 
 
@@ -41,7 +37,7 @@ class ClusterClients:
     connect: Connect
     etcd_urls: Sequence[str]
     api_ready: Callable[[str], bool]  # address of an API server -> whether it is ready
-    served_serial: Callable[[], str]  # serial number of the certificate served through HAProxy
+    backends_up: Callable[[], int]  # how many API servers the local proxy or the VIP has in service
 
 
 def control_planes(
@@ -60,16 +56,6 @@ def control_planes(
         stacked = [member.healthy for member in etcd.members if member.name == name]
         found.append(ControlPlane(name, api, controller, scheduler, all(stacked) if stacked else api))
     return found
-
-
-def reachable_api_servers(served_serial: Callable[[], str], count: int) -> int:
-    """How many API servers clients can reach. Stops as soon as there are enough."""
-    serials: set[str] = set()
-    for _attempt in range(CONNECTIONS_PER_HOST * count):
-        serials |= {served_serial()} - {""}
-        if len(serials) >= MIN_BACKENDS:
-            break
-    return len(serials)
 
 
 class RestartSafetyCheck:
@@ -103,9 +89,7 @@ class RestartSafetyCheck:
             self._config.host,
             allow_downtime=self._config.allow_downtime,
             control_planes=tuple(found),
-            backends_up=reachable_api_servers(clients.served_serial, len(found))
-            if self._config.balanced
-            else answering,
+            backends_up=clients.backends_up() if self._config.balanced else answering,
             moves_leader=True,
         )
 

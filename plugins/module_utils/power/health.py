@@ -7,13 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection
 
-from ..common.paths import HAPROXY_SOCKET
-from ..errors import UnreachableError
 from ..host.host import Host
 from ..host.systemd import Unit, read_units
 from ..kubeadm.node_settled import NodeHealth
-from ..load_balancer.haproxy_servers import backends_up, read_servers
-from ..load_balancer.haproxy_socket import AdminSocket
+from ..load_balancer.in_service import servers_in_service
 from ..reset.origin import read_haproxy
 
 CONTROL_PLANE, WORKER, ETCD, BALANCER, MONITOR = "control_plane", "worker", "etcd", "load_balancer", "monitor"
@@ -42,14 +39,6 @@ def read_services(host: Host, roles: Collection[str]) -> dict[str, Unit]:
     # A monitor has its services only once the monitoring playbook has run.
     optional = {f"{name}.service" for name in SERVICES[MONITOR]}
     return {name: unit for name, unit in units.items() if name not in optional or unit.load != "not-found"}
-
-
-def servers_in_service() -> int:
-    """The number of API servers to which this machine's HAProxy sends connections."""
-    try:
-        return backends_up(read_servers(AdminSocket(HAPROXY_SOCKET), "kube_api"))
-    except UnreachableError:
-        return 0
 
 
 def check_machine(

@@ -15,7 +15,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.timer_
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.timer_safety import (
     ClusterClients,
     RestartSafetyCheck,
-    reachable_api_servers,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.client import EtcdApi
@@ -36,7 +35,6 @@ class Cluster:
     unready: Mapping[int, str] = field(default_factory=dict)
     lost: tuple[int, ...] = ()
     in_service: int = 3
-    asked: int = 0
 
     def __post_init__(self) -> None:
         self.etcd = Fake(voters=self.size)
@@ -59,17 +57,13 @@ class Cluster:
             "status": {"conditions": [{"type": "Ready", "status": ready}]},
         }
 
-    def served_serial(self) -> str:
-        """Simulate a request to the load balancer."""
-        self.asked += 1
-        return str(self.asked % self.in_service) if self.in_service else ""
-
     def gate(self, config: TimerConfig = CONFIG) -> RestartSafetyCheck:
         silent = {f"192.0.2.{number}" for number in self.silent}
         urls = [client(number) for number in range(1, self.size + 1)]
         connect = lambda url: EtcdApi(url, self.etcd)  # noqa: E731 - as short as the one of the modules
         return RestartSafetyCheck(
-            ClusterClients(self.api(), connect, urls, lambda address: address not in silent, self.served_serial), config
+            ClusterClients(self.api(), connect, urls, lambda address: address not in silent, lambda: self.in_service),
+            config,
         )
 
 
@@ -123,8 +117,3 @@ def test_single_control_plane_needs_allow_downtime() -> None:
 
 def test_without_load_balancers_api_servers_are_counted() -> None:
     Cluster(in_service=1).gate(replace(CONFIG, balanced=False)).require(ALL)
-
-
-def test_stops_once_enough_servers_answer() -> None:
-    cluster = Cluster()
-    assert (reachable_api_servers(cluster.served_serial, 3), cluster.asked) == (2, 2)
