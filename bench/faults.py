@@ -18,7 +18,10 @@ from bench.goals import Goal
 from bench.health import etcd_follower, etcd_leader, vip_holder, wait_healthy
 from lab import faults
 
-MACHINE_LOST_SECONDS = 2
+# For a control plane that is lost or frozen. The second limit is for a client like a kubelet, with up to 100 nodes.
+MACHINE_LOST_SECONDS, PATIENT_CLIENT_SECONDS = 3, 4
+# For a load balancer's failure and a machine's return, which need neither an election nor a check's timeout.
+FAILOVER_SECONDS = 2
 HOLD_SECONDS = 15.0
 Victim = Callable[[BenchCluster], str]
 
@@ -69,19 +72,26 @@ def _is_killed(process: str, victim: Victim, cluster: BenchCluster) -> Action:
 
 
 def _scenario(
-    name: str, what: str, prepare: Callable[[BenchCluster], Action], most: float = MACHINE_LOST_SECONDS
+    name: str, what: str, prepare: Callable[[BenchCluster], Action], most: float = FAILOVER_SECONDS
 ) -> Scenario:
     return Scenario(name, Goal(what, most, "s"), prepare)
 
 
+def control_plane_lost(name: str, what: str, prepare: Callable[[BenchCluster], Action]) -> Scenario:
+    patient_goal = Goal(f"a patient client when {what}", PATIENT_CLIENT_SECONDS, "s")
+    return Scenario(name, Goal(what, MACHINE_LOST_SECONDS, "s"), prepare, patient_goal=patient_goal)
+
+
 SCENARIOS = (
-    _scenario("follower-killed", "an etcd follower's machine loses power", partial(loses_power, etcd_follower)),
-    _scenario("leader-killed", "the etcd leader's machine loses power", partial(loses_power, etcd_leader)),
+    control_plane_lost(
+        "follower-killed", "an etcd follower's machine loses power", partial(loses_power, etcd_follower)
+    ),
+    control_plane_lost("leader-killed", "the etcd leader's machine loses power", partial(loses_power, etcd_leader)),
     _scenario("balancer-killed", "the load balancer with the VIP loses power", partial(loses_power, vip_holder)),
     _scenario("haproxy-killed", "the active HAProxy is killed", partial(_is_killed, "haproxy", vip_holder)),
     _scenario(
         "api-server-killed", "an API server is killed", partial(_is_killed, "kube-apiserver", etcd_follower), 1.5
     ),
-    _scenario("control-plane-frozen", "a control plane freezes and resumes", partial(freezes, etcd_follower)),
+    control_plane_lost("control-plane-frozen", "a control plane freezes and resumes", partial(freezes, etcd_follower)),
     _scenario("control-plane-returns", "a control plane returns after a power loss", _returns),
 )

@@ -19,7 +19,7 @@ from bench.store import Results
 from bench.tables import Run, failures, figure_row, source_line, table
 from lab import nodes
 from lab.errors import LabError
-from lab.probe_control import STALL_SECONDS
+from lab.probe_control import STALL_SECONDS, patient_streams
 from lab.shell import say
 
 # An invalid run is repeated, up to this many attempts in total.
@@ -32,12 +32,14 @@ class Scenario:
     """A fault or an operation. `prepare` runs before the prober starts, and returns what to measure.
 
     builds: `prepare` creates its own cluster.
+    patient_goal: the goal for reads of a client like a kubelet. Without one, no such client runs.
     """
 
     name: str
     goal: Goal
     prepare: Callable[[BenchCluster], Action]
     builds: bool = False
+    patient_goal: Goal | None = None
 
 
 def measure(cluster: BenchCluster, scenario: Scenario, label: str) -> dict[str, Any]:
@@ -46,7 +48,8 @@ def measure(cluster: BenchCluster, scenario: Scenario, label: str) -> dict[str, 
     action = scenario.prepare(cluster)
     nodes.set_cpu_weight()
     out = cluster.work / "probes" / label
-    with probing(cluster, out, RATE, ASKED):
+    words = ["--patient", str(len(cluster.groups["control_plane"]))] if scenario.patient_goal else []
+    with probing(cluster, out, RATE, ASKED, words):
         # Health checks and VRRP advertisements are periodic, so start at a random moment between them.
         warm_up = WARM_UP + random.random()  # noqa: S311 - no secret
         time.sleep(warm_up)
@@ -57,7 +60,13 @@ def measure(cluster: BenchCluster, scenario: Scenario, label: str) -> dict[str, 
 def summarized(found: Run, warm_up: float) -> dict[str, Any]:
     """Summarize the prober's report. The action began `warm_up` seconds after the prober."""
     name, worst = max(found["probes"].items(), key=lambda item: float(item[1]["longest_gap"]))
+    patient_gaps = {
+        f"patient_{kind}_gap": max(stream["longest_gap"] for stream in streams)
+        for kind in ASKED
+        if (streams := patient_streams(found, kind))
+    }
     return {
+        **patient_gaps,
         "gap": worst["longest_gap"],
         "gap_of": name,
         "gap_begins": round(worst["longest_gap_after"] - warm_up, 1),
@@ -102,19 +111,32 @@ def _attempt(cluster: BenchCluster, scenario: Scenario, label: str) -> dict[str,
     return {**run, "failed": False}
 
 
-def _summary_row(scenario: Scenario, runs: Sequence[Run]) -> list[object]:
-    gaps = [run["gap"] for run in runs if run["valid"]]
+def _summary_rows(scenario: Scenario, runs: Sequence[Run]) -> list[list[object]]:
+    rows = [_summary_row(scenario.goal, "gap", runs)]
+    # Earlier results have no patient client.
+    patient_runs = [run for run in runs if "patient_read_gap" in run]
+    if scenario.patient_goal and patient_runs:
+        rows.append(_summary_row(scenario.patient_goal, "patient_read_gap", patient_runs))
+    return rows
+
+
+def _summary_row(goal: Goal, key: str, runs: Sequence[Run]) -> list[object]:
+    gaps = [run[key] for run in runs if run["valid"]]
     # A write is lost whether or not the host stalled.
     lost = f"{sum(run['lost'] for run in runs)} of {sum(run['acknowledged'] for run in runs)}"
-    return [*figure_row(scenario.goal, max(gaps, default=None)), len(gaps), len(runs) - len(gaps), lost]
+    return [*figure_row(goal, max(gaps, default=None)), len(gaps), len(runs) - len(gaps), lost]
 
 
 def section(title: str, scenarios: Sequence[Scenario], data: Run) -> list[str]:
     """The section of results/details.md. The longest gap of all valid runs is compared with the goal."""
     runs = [run for run in data["runs"] if not run["failed"]]
-    summary = [_summary_row(one, [run for run in runs if run["scenario"] == one.name]) for one in scenarios]
+    summary = [
+        row for one in scenarios for row in _summary_rows(one, [run for run in runs if run["scenario"] == one.name])
+    ]
     columns = ("scenario", "seconds", "gap", "gap_of", "gap_begins", "host_stall")
     each = [[*(run[column] for column in columns), "yes" if run["valid"] else "no"] for run in runs]
+    patient_columns = ("scenario", "patient_read_gap", "patient_write_gap")
+    patient = [[run[column] for column in patient_columns] for run in runs if "patient_read_gap" in run]
     return [
         f"## {title}",
         "",
@@ -125,5 +147,6 @@ def section(title: str, scenarios: Sequence[Scenario], data: Run) -> list[str]:
             ["figure", "measured", "goal", "met", "valid runs", "invalid runs", "acknowledged writes lost"], summary
         ),
         *table(["run", "s", "longest gap s", "of", "began after s", "host stalled s", "valid"], each),
+        *(table(["run", "patient reader's gap s", "patient writer's gap s"], patient) if patient else []),
         *failures(data),
     ]

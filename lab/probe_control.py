@@ -111,14 +111,25 @@ def longest_outage(directory: Path, answered: Iterable[float]) -> float:
     )
 
 
+def patient_streams(report: Mapping[str, Any], kind: str) -> list[dict[str, Any]]:
+    """The summaries of the patient clients that read or write."""
+    return [stream for name, stream in report.get("patient_probes", {}).items() if name.startswith(f"{kind}/")]
+
+
 def with_control(directory: Path, report: Mapping[str, Any]) -> dict[str, Any]:
-    """Add the control to the prober's report. The run is invalid if the host stalled during its longest gap."""
+    """Add the control to the prober's report. The run is invalid if the host stalled during its longest gap.
+
+    The longest gap of the patient readers counts too.
+    """
     path = directory / CONTROL
     if not path.exists() or not report["probes"]:
         return {**report, "host_stall": None, "valid": False}
-    worst = max(report["probes"].values(), key=lambda stream: stream["longest_gap"])
-    begin = probe_files.load(directory / probe_files.META)["started"] + worst["longest_gap_after"]
-    stall = stall_during(probe_files.load_lines(path), begin, begin + worst["longest_gap"])
+    started, recorded = probe_files.load(directory / probe_files.META)["started"], probe_files.load_lines(path)
+    stall = 0.0
+    for streams in filter(None, (list(report["probes"].values()), patient_streams(report, "read"))):
+        worst = max(streams, key=lambda stream: stream["longest_gap"])
+        begin = started + worst["longest_gap_after"]
+        stall = max(stall, stall_during(recorded, begin, begin + worst["longest_gap"]))
     return {**report, "host_stall": stall, "valid": stall < STALL_SECONDS}
 
 

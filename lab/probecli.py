@@ -34,6 +34,9 @@ def add_parsers(commands: argparse._SubParsersAction[argparse.ArgumentParser]) -
     probe.add_argument(
         "--goes-back", action="store_true", help="etcd will be restored from a snapshot: continue to write"
     )
+    probe.add_argument(
+        "--patient", type=int, default=0, metavar="SERVERS", help="add clients like a kubelet on this many API servers"
+    )
     probe.add_argument("--out", type=Path, required=True, metavar="DIR")
     probe.add_argument("--json", action="store_true")
     probe.set_defaults(run=_with_lab_errors(_probe))
@@ -58,9 +61,8 @@ def _with_lab_errors(command: Command) -> Command:
 def _probe(_lab: Settings, args: argparse.Namespace) -> int:
     access = open_access(str(args.kubeconfig), args.server)
     kinds = tuple(args.kind or KINDS)
-    prober = Prober(
-        ProbePlan(access, args.out, args.seconds, args.rate, args.timeout, args.namespace, kinds, args.goes_back)
-    )
+    settings = (args.seconds, args.rate, args.timeout, args.namespace, kinds, args.goes_back)
+    prober = Prober(ProbePlan(access, args.out, *settings, patient_servers=args.patient))
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda _number, _frame: prober.stop.set())
     with probe_control.controlled(args.out):

@@ -6,6 +6,7 @@
 #   pattern   a regular expression to apply to the section's text, if there is no `take`
 #   show      the format of the result
 #   target    the goal, if the row has no `goal` column; "-" if it has none
+#   pending   true if the recorded results may not match `pattern` yet
 #   headline  the row's text in the README, if it appears there. It must name its conditions
 #   headline_show  the format of the result in the README, if `show` needs the introduction of its topic
 Durations:
@@ -115,15 +116,31 @@ API gaps:
     Two faults can time out two requests in a row, which makes a gap of 2.1 s. etcd needs one to two seconds to replace its leader, and
     loses the writes that arrive before it notices. A frozen control plane accepts connections until its health checks fail.
     Whether the retry fails too is a matter of timing, so any run with these faults can take that long. If the next connection then
-    tries a dead machine first, it adds 0.4 s.
+    tries a dead machine first, it adds 0.4 s. The limit for a lost or frozen control plane is therefore 3 s.
+
+    A *patient client* keeps one connection and waits up to 45 s for a response, like a kubelet. It moves to another API server only when
+    HAProxy closes the connection. Each API server gets one that reads and one that writes twice a second, and the worst one counts. The
+    limit of 4 s applies to reads, with up to 100 nodes. Larger clusters [check less often](topologies.md#local-proxies). A write that etcd
+    has passed to a dead leader is not retried, and fails only at etcd's own request timeout.
   figures:
-    - {text: "A control plane with an etcd follower loses power", from: [bench, faults], row: "an etcd follower's"}
+    - {text: "A control plane with an etcd follower loses power", from: [bench, faults], row: "an etcd follower's", target: "3 s"}
     - text: "The control plane with the etcd leader loses power"
       headline: "API outage at the VIP when the etcd leader loses power"
       from: [bench, faults]
       row: "the etcd leader's"
+      target: "3 s"
     - {text: "A control plane returns after a power loss", from: [bench, faults], row: "a control plane returns"}
-    - {text: "A control plane freezes and resumes", from: [bench, faults], row: "a control plane freezes"}
+    - {text: "A control plane freezes and resumes", from: [bench, faults], row: "a control plane freezes", target: "3 s"}
+    - text: "A patient client when a control plane freezes"
+      from: [bench, faults]
+      pattern: 'a patient client when a control plane freezes and resumes \| ([\d.]+) s'
+      target: "4 s"
+      pending: true
+    - text: "A patient client when the etcd leader loses power"
+      from: [bench, faults]
+      pattern: 'a patient client when the etcd leader.s machine loses power \| ([\d.]+) s'
+      target: "4 s"
+      pending: true
     - {text: "An API server is killed", from: [bench, faults], row: "an API server"}
     - {text: "The load balancer with the VIP loses power", from: [bench, faults], row: "the load balancer with the VIP"}
     - {text: "The active HAProxy is killed", from: [bench, faults], row: "the active HAProxy"}
@@ -142,28 +159,43 @@ API gaps:
     - text: "Through a worker's local proxy: a follower loses power"
       from: [faults, local-proxies]
       pattern: 'a follower loses power: gap ([\d.]+) s'
-      target: "2 s"
+      target: "3 s"
     - text: "The same when a follower freezes"
       from: [faults, local-proxies]
       pattern: 'a follower freezes: gap ([\d.]+) s'
-      target: "2 s"
+      target: "3 s"
     - text: "The same when the leader loses power"
       from: [faults, local-proxies]
       pattern: 'the leader loses power: gap ([\d.]+) s'
-      target: "2 s"
+      target: "3 s"
     - text: "The same when the leader freezes"
       headline: "API outage at a worker's local proxy (no VIP) when the etcd leader freezes"
       from: [faults, local-proxies]
       pattern: 'the leader freezes: gap ([\d.]+) s'
-      target: "2 s"
+      target: "3 s"
+    - text: "A patient client of a worker's proxy when a follower freezes"
+      from: [faults, local-proxies]
+      pattern: 'a follower freezes: gap [\d.]+ s, patient reader ([\d.]+) s'
+      target: "4 s"
+      pending: true
+    - text: "The same when the leader freezes, for a read"
+      from: [faults, local-proxies]
+      pattern: 'the leader freezes: gap [\d.]+ s, patient reader ([\d.]+) s'
+      target: "4 s"
+      pending: true
+    - text: "The same for a write"
+      from: [faults, local-proxies]
+      pattern: 'the leader freezes: gap [\d.]+ s, patient reader [\d.]+ s, patient writer ([\d.]+) s'
+      target: "-"
+      pending: true
     - text: "The leader loses power, with `etcd_election_ms: 500`"
       from: [faults, local-proxies]
       pattern: 'etcd_election_ms: 500`.*?the leader loses power: gap ([\d.]+) s'
-      target: "2 s"
+      target: "3 s"
     - text: "The leader freezes, with that setting"
       from: [faults, local-proxies]
       pattern: 'etcd_election_ms: 500`.*?the leader freezes: gap ([\d.]+) s'
-      target: "2 s"
+      target: "3 s"
     - text: "Through a worker's local proxy during a patch upgrade"
       from: [faults, local-proxies]
       pattern: 'upgrade: gap ([\d.]+) s'

@@ -125,6 +125,11 @@ class Channel:
             self._drop(connection)
         return ProbeResponse(start, time.monotonic(), response.status, body, "", True)
 
+    def certificate(self) -> bytes | None:
+        """The certificate of the server at the other end of the persistent connection."""
+        stream = self._connection.sock if self._connection else None
+        return stream.getpeercert(binary_form=True) if isinstance(stream, ssl.SSLSocket) else None
+
     def close(self) -> None:
         """Close the persistent connection."""
         self._drop(self._connection)

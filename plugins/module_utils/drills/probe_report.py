@@ -14,6 +14,7 @@ from typing import Any
 from ..errors import InputError
 from . import probe_files
 from .ledger import ObservedRead, check, read_ledger
+from .patient import PATIENT
 
 
 @dataclass(frozen=True)
@@ -101,7 +102,8 @@ def report(directory: Path) -> dict[str, Any]:
     groups: dict[str, list[dict[str, Any]]] = {}
     for probe in probes:
         groups.setdefault(f"{probe['kind']}/{probe['connection']}", []).append(probe)
-    kinds = {name: summarize(members, begin, end) for name, members in sorted(groups.items())}
+    summaries = {name: summarize(members, begin, end) for name, members in sorted(groups.items())}
+    kinds = {name: one for name, one in summaries.items() if f"/{PATIENT}-" not in name}
     reads = [
         ObservedRead(one["connection"], one["last"], one["version"], one["start"]) for one in probes if "last" in one
     ]
@@ -113,6 +115,8 @@ def report(directory: Path) -> dict[str, Any]:
         "longest_gap": max((one.longest_gap for one in kinds.values()), default=0.0),
         "failed_share": max((one.failed_share for one in kinds.values()), default=0.0),
         "probes": {name: asdict(one) for name, one in kinds.items()},
+        # They have their own limit, so they do not count for the figures above.
+        "patient_probes": {name: asdict(one) for name, one in summaries.items() if name not in kinds},
         "ledger": {
             "acknowledged": len(acks),
             "unknown": sum(one.unknown for name, one in kinds.items() if name.startswith("write/")),
@@ -126,10 +130,10 @@ def report(directory: Path) -> dict[str, Any]:
 def text(content: dict[str, Any]) -> str:
     """Format a report as text."""
     lines = [f"{content['server']}: {content['duration']} s, longest gap {content['longest_gap']} s"]
-    lines.append("probe         count   failed  unknown conflict  longest gap  (after)   p50 ms   p99 ms")
-    for name, one in content["probes"].items():
+    lines.append("probe            count   failed  unknown conflict  longest gap  (after)   p50 ms   p99 ms")
+    for name, one in {**content["probes"], **content.get("patient_probes", {})}.items():
         lines.append(
-            f"{name:12} {one['count']:6} {one['failed']:8} {one['unknown']:8} {one['conflict']:8}"
+            f"{name:15} {one['count']:6} {one['failed']:8} {one['unknown']:8} {one['conflict']:8}"
             f" {one['longest_gap']:10.3f} s {one['longest_gap_after']:8.1f}"
             f" {one['latency_p50'] * 1000:8.1f} {one['latency_p99'] * 1000:8.1f}"
         )

@@ -18,7 +18,7 @@ from pathlib import Path
 from ..common import polling
 from ..common.next_steps import NextStep, Shell
 from ..errors import UnreachableError
-from . import probe_files
+from . import patient, probe_files
 from .catalog import INGRESS
 from .channel import ApiAccess, Channel, ProbeRequest, ProbeResponse, WebTarget
 from .ingress_workload import replica_of
@@ -53,6 +53,17 @@ class ProbePlan:
     objects: ObjectKind = CONFIG_MAPS
     workload: str = ""  # the API path for requests of the kind `workload`
     ingress: WebTarget | None = None  # the target for requests of the kind `ingress`
+    patient_servers: int = 0  # how many API servers get a patient reader and a patient writer
+
+
+@dataclass(frozen=True)
+class KeptClient:
+    """A client with one persistent connection."""
+
+    kind: str
+    connection: str
+    rate: float
+    probe: Probe
 
 
 def ticks(stop: threading.Event, started: float, rate: float, seconds: float) -> Iterator[int]:
@@ -84,36 +95,50 @@ class Prober:
         out = self._plan.out
         probe_files.prepare_directory(out)
         self._prepare()
+        patients = list(self._patient_clients())
         recorder = probe_files.ProbeRecorder(out / probe_files.PROBES)
         ledger = Ledger(out / probe_files.LEDGER)
         meta = {"server": self._plan.access.server, "rate": self._plan.rate, "timeout": self._plan.timeout}
         meta |= {"started": time.monotonic(), "wall": time.time()}
         probe_files.save(out / probe_files.META, meta)
-        self._probe_all(float(str(meta["started"])), recorder, ledger)
+        self._probe_all(float(str(meta["started"])), recorder, ledger, patients)
         probe_files.save(out / probe_files.META, {**meta, "ended": time.monotonic()})
         recorder.close()
         ledger.close()
         probe_files.save(out / probe_files.FINAL, self._final_state())
 
-    def _probe_all(self, started: float, recorder: probe_files.ProbeRecorder, ledger: Ledger) -> None:
-        when = partial(ticks, self.stop, started, self._plan.rate, self._plan.seconds)
+    def _patient_clients(self) -> Iterator[KeptClient]:
+        """They use the namespace, so their writes stay out of the ledger."""
+        plan = self._plan
+        path = f"/api/v1/namespaces/{plan.namespace}"
+        new_channel = partial(Channel, plan.access.server, plan.access.user, patient.TIMEOUT, kept=True)
+        for kind, rate, send in (("read", plan.rate, _get), ("write", patient.WRITES_PER_SECOND, _annotate)):
+            channels = patient.one_on_each_server(new_channel, plan.patient_servers, plan.access.server)
+            for number, channel in enumerate(channels, 1):
+                yield KeptClient(kind, f"{patient.PATIENT}-{number}", rate, partial(send, channel, path))
+
+    def _probe_all(
+        self, started: float, recorder: probe_files.ProbeRecorder, ledger: Ledger, patients: list[KeptClient]
+    ) -> None:
+        when = partial(ticks, self.stop, started, seconds=self._plan.seconds)
 
         def once(kind: str, connection: str, tick: int, probe: Probe) -> None:
             wall = time.time()
             recorder.add({"kind": kind, "connection": connection, "tick": tick, "wall": wall, **probe()})
 
-        def keep(kind: str, probe: Probe) -> None:
+        def keep(client: KeptClient) -> None:
             # A persistent connection carries only one request at a time, so ticks during a request are skipped.
-            for tick in when():
-                once(kind, KEPT, tick, probe)
+            for tick in when(client.rate):
+                once(client.kind, client.connection, tick, client.probe)
 
         kinds = self._plan.kinds
-        kept = [threading.Thread(target=keep, args=(kind, self._make_probe(kind, KEPT, ledger))) for kind in kinds]
+        clients = [KeptClient(kind, KEPT, self._plan.rate, self._make_probe(kind, KEPT, ledger)) for kind in kinds]
+        kept = [threading.Thread(target=keep, args=(client,)) for client in (*clients, *patients)]
         for thread in kept:
             thread.start()
         new = {kind: self._make_probe(kind, NEW, ledger) for kind in kinds}
         with ThreadPoolExecutor(max_workers=WORKERS) as pool:
-            for tick in when():
+            for tick in when(self._plan.rate):
                 for kind, probe in new.items():
                     pool.submit(once, kind, NEW, tick, probe)
         for thread in kept:
@@ -134,11 +159,11 @@ class Prober:
             return partial(_ask_workload, channel, self._plan.workload)
         return partial(_write, writer, channel, ledger, self._plan.restored)
 
-    def _patient_channel(self) -> Channel:
+    def _setup_channel(self) -> Channel:
         return Channel(self._plan.access.server, self._plan.access.user, PATIENT_TIMEOUT, kept=False)
 
     def _prepare(self) -> None:
-        channel = self._patient_channel()
+        channel = self._setup_channel()
         body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": self._plan.namespace}}
         namespace = ProbeRequest("POST", "/api/v1/namespaces", json.dumps(body).encode())
         self._retry(lambda: channel.send(namespace).status in {201, CONFLICT})
@@ -157,12 +182,12 @@ class Prober:
 
     def delete_objects(self) -> None:
         """Delete the objects of this run."""
-        channel = self._patient_channel()
+        channel = self._setup_channel()
         for writer in self._writers.values():
             channel.send(writer.delete())
 
     def _final_state(self) -> dict[str, str]:
-        channel = self._patient_channel()
+        channel = self._setup_channel()
         final: dict[str, str] = {}
         for _attempt in polling.attempts(PATIENCE, 0.5):
             for stream, writer in self._writers.items():
@@ -187,6 +212,16 @@ def _read(writer: StreamWriter, channel: Channel) -> dict[str, object]:
     base = writer.parse(response)
     found = {} if base is None else {"last": last_number(base.written), "version": base.version}
     return {**response_facts(response, writes=False), **found}
+
+
+def _get(channel: Channel, path: str) -> dict[str, object]:
+    return response_facts(channel.send(ProbeRequest("GET", path)), writes=False)
+
+
+def _annotate(channel: Channel, path: str) -> dict[str, object]:
+    """The value is new each time, because the API server does not store a change without an effect."""
+    body = json.dumps({"metadata": {"annotations": {"probed": uuid.uuid4().hex}}}).encode()
+    return response_facts(channel.send(ProbeRequest("PATCH", path, body, "application/merge-patch+json")), writes=False)
 
 
 def _ask_workload(channel: Channel, path: str) -> dict[str, object]:

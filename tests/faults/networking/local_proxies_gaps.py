@@ -15,7 +15,7 @@ import yaml
 
 from bench import gaps, health
 from bench.cluster import BenchCluster
-from bench.faults import MACHINE_LOST_SECONDS, Victim, freezes, loses_power
+from bench.faults import Victim, control_plane_lost, freezes, loses_power
 from bench.goals import Goal
 from bench.operations import PLANNED_SECONDS
 from tests.e2e.observer import ADMIN_CONF
@@ -31,6 +31,7 @@ COUNT_CHECKS = (
     """ | awk '/^apiserver_request_total.*subresource="\\/readyz"/ { sum += $NF } END { print sum + 0 }'"""
 )
 Figure = dict[str, Any]
+Progress = Callable[[str], None]
 
 
 def check_rate(lab: ProxyLab) -> str:
@@ -49,18 +50,23 @@ def check_rate(lab: ProxyLab) -> str:
 
 def describe(scenario: gaps.Scenario, figure: Figure) -> str:
     stalled = "" if figure["valid"] else f", invalid: the host stalled for {figure['host_stall']} s"
-    return f"{scenario.goal.what}: gap {figure['gap']} s, {figure['acknowledged']} writes{stalled}"
+    patient = ""
+    if scenario.patient_goal:
+        patient = f", patient reader {figure['patient_read_gap']} s, patient writer {figure['patient_write_gap']} s"
+    return f"{scenario.goal.what}: gap {figure['gap']} s{patient}, {figure['acknowledged']} writes{stalled}"
 
 
 def problems_of(scenario: gaps.Scenario, figure: Figure) -> list[str]:
     too_long = f"{describe(scenario, figure)}; {figure['gap_of']} waited from {figure['gap_begins']} s"
-    return [*([too_long] if figure["gap"] > scenario.goal.most else []), *figure["problems"]]
+    problems = [too_long] if figure["gap"] > scenario.goal.most else []
+    if scenario.patient_goal and figure["patient_read_gap"] > scenario.patient_goal.most:
+        problems.append(f"{describe(scenario, figure)}; the patient reader's limit is {scenario.patient_goal.most:g} s")
+    return [*problems, *figure["problems"]]
 
 
-def measure(lab: ProxyLab, scenario: gaps.Scenario, attempt: int = 1) -> Figure:
-    lab.site.cluster.proxy_node = CLIENT
-    figure = gaps.measure(lab.site.cluster, scenario, f"{scenario.name}-{attempt}")
-    lab.progress(describe(scenario, figure))
+def measure(cluster: BenchCluster, progress: Progress, scenario: gaps.Scenario, attempt: int = 1) -> Figure:
+    figure = gaps.measure(cluster, scenario, f"{scenario.name}-{attempt}")
+    progress(describe(scenario, figure))
     return figure
 
 
@@ -80,21 +86,21 @@ def controller_problems(lab: ProxyLab, dead: str) -> list[str]:
 
 
 def fault_scenario(fault: Callable[..., gaps.Action], name: str, victim: Victim) -> gaps.Scenario:
-    return gaps.Scenario(name.replace(" ", "-"), Goal(name, MACHINE_LOST_SECONDS, "s"), partial(fault, victim))
+    return control_plane_lost(name.replace(" ", "-"), name, partial(fault, victim))
 
 
-def scenarios(lab: ProxyLab, current: str) -> list[gaps.Scenario]:
+def scenarios(cluster: BenchCluster, current: str = "") -> list[gaps.Scenario]:
     """The control plane of the current context loses power first. The freezes give the boots time to settle."""
 
     def follower(cluster: BenchCluster) -> str:
-        return current if health.etcd_leader(cluster) != current else health.etcd_follower(cluster)
+        return current if current and health.etcd_leader(cluster) != current else health.etcd_follower(cluster)
 
     losses = [
         fault_scenario(loses_power, "a follower loses power", follower),
         fault_scenario(loses_power, "the leader loses power", health.etcd_leader),
     ]
     return [
-        *(reversed(losses) if health.etcd_leader(lab.site.cluster) == current else losses),
+        *(reversed(losses) if health.etcd_leader(cluster) == current else losses),
         fault_scenario(freezes, "a follower freezes", health.etcd_follower),
         fault_scenario(freezes, "the leader freezes", health.etcd_leader),
     ]
@@ -109,7 +115,16 @@ def faults(lab: ProxyLab) -> str:
     server = urlsplit(next(iter(context_servers(cluster.kubeconfig).values()))).hostname
     (current,) = (name for name, address in lab.addresses().items() if address == server)
     rate = check_rate(lab)
-    return measure_all(lab, scenarios(lab, current), [rate], partial(controller_problems, lab, current))
+    during_first = partial(controller_problems, lab, current)
+    result = measure_all(cluster, lab.progress, scenarios(cluster, current), [rate], during_first)
+    eventually(lab.unready)
+    return result
+
+
+def lost_control_planes(cluster: BenchCluster, client: str, progress: Progress) -> str:
+    """Measure the four faults through the proxy of `client`, on any lab cluster, and bring its machines back."""
+    cluster.proxy_node = client
+    return measure_all(cluster, progress, scenarios(cluster))
 
 
 def faults_with_short_elections(lab: ProxyLab) -> str:
@@ -126,11 +141,14 @@ def faults_with_short_elections(lab: ProxyLab) -> str:
         fault_scenario(loses_power, "the leader loses power", health.etcd_leader),
         fault_scenario(freezes, "the leader freezes", health.etcd_leader),
     ]
-    return measure_all(lab, of_leader)
+    result = measure_all(cluster, lab.progress, of_leader)
+    eventually(lab.unready)
+    return result
 
 
 def measure_all(
-    lab: ProxyLab,
+    cluster: BenchCluster,
+    progress: Progress,
     chosen: Sequence[gaps.Scenario],
     earlier_notes: Sequence[str] = (),
     during_first: Callable[[], list[str]] = list,
@@ -140,10 +158,10 @@ def measure_all(
     for number, scenario in enumerate(chosen):
         for attempt in range(1, gaps.ATTEMPTS + 1):
             try:
-                figure = measure(lab, scenario, attempt)
+                figure = measure(cluster, progress, scenario, attempt)
                 problems += during_first() if (number, attempt) == (0, 1) else []
             finally:
-                health.heal(lab.site.cluster)
+                health.heal(cluster)
             notes.append(describe(scenario, figure))
             # A write is lost whether or not the host stalled.
             problems += problems_of(scenario, figure) if figure["valid"] else figure["problems"]
@@ -151,7 +169,6 @@ def measure_all(
                 break
         else:
             problems.append(f"{scenario.goal.what}: no valid run")
-    eventually(lab.unready)
     return Failed("; ".join(problems), "; ".join(notes)) if problems else Passed("; ".join(notes))
 
 
@@ -164,7 +181,8 @@ def upgrade(lab: ProxyLab) -> str:
 
     lab.use_version(KUBE_VERSION)
     scenario = gaps.Scenario("upgrade", Goal("upgrade", PLANNED_SECONDS, "s"), lambda _cluster: action)
-    figure = measure(lab, scenario)
+    lab.site.cluster.proxy_node = CLIENT
+    figure = measure(lab.site.cluster, lab.progress, scenario)
     if not any(problems):
         found = {node["status"]["nodeInfo"]["kubeletVersion"] for node in lab.objects("nodes")}
         problems += [] if found == {f"v{KUBE_VERSION}"} else [f"the kubelets run {sorted(found)}"]

@@ -224,14 +224,24 @@ def campaign(folder: Path, monkeypatch: pytest.MonkeyPatch, times: int, *runs: A
 
 
 def test_an_invalid_run_is_repeated_and_a_slow_one_is_kept(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    text = campaign(tmp_path, monkeypatch, 2, run(9.0, valid=False, lost=1), run(0.7), run(2.5))
-    assert f"| {FOLLOWER.goal.what} | 2.5 s | ≤ 2 s | **no** | 2 | 1 | 1 of 300 |" in text
+    text = campaign(tmp_path, monkeypatch, 2, run(9.0, valid=False, lost=1), run(0.7), run(3.5))
+    assert f"| {FOLLOWER.goal.what} | 3.5 s | ≤ 3 s | **no** | 2 | 1 | 1 of 300 |" in text
     assert "| follower-killed | 30 | 9.0 | read/new | 0.0 | 9.0 | no |" in text
+
+
+def test_the_worst_patient_client_has_its_own_row_and_limit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    patients = {"read/patient-1": stream(0.2, 1), "read/patient-2": stream(4.2, 7), "write/patient-1": stream(7.1, 7)}
+    report = {"probes": {"read/new": stream(1.1, 7)}, "patient_probes": patients, "duration": 40.0}
+    report |= {"ledger": {"acknowledged": 10, "problems": []}, "host_stall": 0.0, "valid": True}
+    text = campaign(tmp_path, monkeypatch, 1, gaps.summarized(report, warm_up=6.5))
+    assert f"| {FOLLOWER.goal.what} | 1.1 s | ≤ 3 s | yes |" in text
+    assert f"| a patient client when {FOLLOWER.goal.what} | 4.2 s | ≤ 4 s | **no** |" in text
+    assert "| follower-killed | 4.2 | 7.1 |" in text
 
 
 def test_invalid_runs_alone_are_no_result(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     text = campaign(tmp_path, monkeypatch, 1, *[run(0.6, valid=False)] * gaps.ATTEMPTS)
-    assert f"| {FOLLOWER.goal.what} | not measured | ≤ 2 s | - | 0 | 3 |" in text
+    assert f"| {FOLLOWER.goal.what} | not measured | ≤ 3 s | - | 0 | 3 |" in text
     assert "all goals met" not in verdict(parse(text)["faults"])
 
 

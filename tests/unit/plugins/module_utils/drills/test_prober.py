@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.drills import prober
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills import probe_report, prober
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.channel import (
     ApiAccess,
     Credentials,
@@ -33,6 +33,10 @@ class FakeChannel:
             return ProbeResponse(0.0, 0.0, 201, _stored(request.body or b""), "", True)
         return ProbeResponse(1.0, 2.0, 200, b"{}", "", True)
 
+    def certificate(self) -> bytes:
+        """Each connection reaches another server."""
+        return str(id(self)).encode()
+
 
 def _stored(body: bytes) -> bytes:
     return body.replace(b'"metadata": {', b'"metadata": {"resourceVersion": "7", ')
@@ -49,6 +53,17 @@ def test_it_asks_for_what_it_was_told_on_new_and_on_kept_connections(
     prober.Prober(prober.ProbePlan(access, tmp_path, seconds=0.1, rate=20.0, kinds=kinds)).run()
     asked = {(probe["kind"], probe["connection"]) for probe in load_lines(tmp_path / PROBES)}
     assert asked == {(kind, connection) for kind in kinds for connection in (prober.NEW, prober.KEPT)}
+
+
+def test_patient_clients_are_reported_separately(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.setattr(prober, "Channel", FakeChannel)
+    monkeypatch.setattr(prober, "PATIENCE", 0.1)
+    credentials = Credentials(ssl.create_default_context())
+    access = ApiAccess("https://192.0.2.1:6443", credentials, credentials)
+    prober.Prober(prober.ProbePlan(access, tmp_path, seconds=0.1, kinds=("read",), patient_servers=2)).run()
+    found = probe_report.report(tmp_path)
+    assert list(found["probes"]) == ["read/kept", "read/new"]
+    assert list(found["patient_probes"]) == ["read/patient-1", "read/patient-2", "write/patient-1", "write/patient-2"]
 
 
 @pytest.mark.parametrize(
