@@ -104,7 +104,7 @@ files() {
         cp "$WORK/ca.crt" "$tree/etc/haproxy/kube-ca.crt"
         for directory in "${CONTROL_PLANES[@]}"; do
             server="\\    server $directory ${ADDRESS[$directory]}:6443"
-            sed -i -e "/on-marked-down/a$server track kube_api_checks/$directory" -e "\$a$server" "$tree/etc/haproxy/haproxy.cfg"
+            sed -i -e "/# Tracking servers/a$server track kube_api_checks/$directory" -e "/# Checked servers/a$server" "$tree/etc/haproxy/haproxy.cfg"
         done
     fi
     find "$tree" -type d -exec chmod 0755 {} +

@@ -204,7 +204,11 @@
     # A repeated run finds the host by this file, so it goes last.
     - name: Load balancers | Delete its configuration
       quorum.kubeadm.host_config:
-        absent: [/etc/haproxy/kube-ca.crt, /etc/haproxy/haproxy.cfg]
+        absent:
+          - /etc/systemd/system/haproxy.service.d/10-quorum-kubeadm.conf
+          - /etc/haproxy/kube-api.lua
+          - /etc/haproxy/kube-ca.crt
+          - /etc/haproxy/haproxy.cfg
 
 - name: Load balancers | Configure the endpoints
   hosts: "{{ groups['kube_endpoint_balancer'] | default([]) }}"

@@ -96,9 +96,28 @@ def test_connections_to_a_failed_server_are_closed(balancers: dict[str, Host]) -
     host = balancers[holders(balancers)[0]]
     host.run_expect([0], f"systemd-run --collect socat -u OPENSSL:{VIP}:6443,verify=0 STDOUT")
     until(lambda: stats(host)["w1"]["scur"] == "1", 15)
-    admin(host, "set server kube_api_checks/w1 health down")
-    until(lambda: stats(host)["w1"]["scur"] == "0", 15)
+    # No other server works, so w1 keeps its connections until it is unfit for the fallback too.
+    checks = ("kube_api_checks/w1", "kube_api_fallback/w1")
+    try:
+        for check in checks:
+            assert stats(host)["w1"]["scur"] == "1"
+            admin(host, f"disable health {check}; set server {check} health down")
+            time.sleep(1)
+        until(lambda: stats(host)["w1"]["scur"] == "0", 15)
+    finally:
+        admin(host, "; ".join(f"enable health {check}" for check in checks))
     until(lambda: servers(host)["w1"] == "UP", 15)
+
+
+def test_haproxy_restarts_however_often_it_is_killed(balancers: dict[str, Host]) -> None:
+    host = balancers["lb1"]
+    assert host.check_output("systemctl show --value --property OOMScoreAdjust haproxy") == "-999"
+    # By default, systemd gives up after five starts in ten seconds.
+    for _kill in range(7):
+        host.run_expect([0], "systemctl kill --signal KILL haproxy")
+        until(lambda: host.run("/etc/keepalived/check-haproxy || /usr/libexec/keepalived/check-haproxy").rc == 0, 15)
+    host.run_expect([0], "systemctl reload haproxy")
+    until(lambda: len(holders(balancers)) == 1, 10)
 
 
 @pytest.mark.parametrize("name", NAMES)

@@ -100,7 +100,12 @@ def mark(host: Host, text: str) -> None:
 
 
 def finish(host: Host) -> None:
-    """After a rollback, the originals are back in place, so their copies are deleted."""
+    """After a rollback, the originals are back in place, so their copies and HAProxy's additions are deleted."""
+    is_rolled_back = not any(owned.is_marked(host.read_text(path)) for path in SAVED)
+    if is_rolled_back:
+        remove(host.real(paths.HAPROXY_SCRIPT))
+        remove(host.real(paths.HAPROXY_DROP_IN))
+        host.run(["systemctl", "daemon-reload"])
     remove(host.real(paths.UNFINISHED_VIP))
-    if _is_untouched(host):
+    if is_rolled_back:
         shutil.rmtree(os.path.dirname(host.real(paths.VIP_RECORD)), ignore_errors=True)

@@ -13,7 +13,7 @@ from typing import Any
 from ..common.host_timeouts import scaled
 from ..common.http_client import connect
 from ..common.next_steps import THEN_RERUN, Manual, NextStep, Shell
-from ..common.paths import HAPROXY_CA_FILE
+from ..common.paths import HAPROXY_CA_FILE, HAPROXY_DROP_IN, HAPROXY_SCRIPT
 from ..common.polling import wait
 from ..common.urls import split_endpoint
 from ..endpoint.balancer import HAPROXY
@@ -34,7 +34,7 @@ from .stored import cluster_document
 PROXY_RECORD, ENDPOINT_RECORD = f"{ADOPTION}/proxy.json", f"{ADOPTION}/endpoint.json"
 COPIES, UNIT = f"{ADOPTION}/proxy", "haproxy.service"
 # The static pods come last, because the kubelet starts them as soon as they are restored.
-FILES = (HAPROXY, HAPROXY_CA_FILE, f"/etc/systemd/system/{UNIT}.d/10-quorum-kubeadm.conf", *PROXY_PODS)
+FILES = (HAPROXY, HAPROXY_CA_FILE, HAPROXY_SCRIPT, HAPROXY_DROP_IN, *PROXY_PODS)
 SECONDS = scaled(60.0)
 
 

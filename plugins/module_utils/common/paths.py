@@ -14,6 +14,8 @@ CONTAINERD_CONFIG, CONTAINERD_IMPORTS = "/etc/containerd/config.toml", "/etc/con
 CONTAINERD_ROOT = "/var/lib/containerd"
 # The configuration that kube_lb writes, its CA for the API servers, and HAProxy's admin socket.
 HAPROXY_CONFIG, HAPROXY_CA_FILE = "/etc/haproxy/haproxy.cfg", "/etc/haproxy/kube-ca.crt"
+HAPROXY_SCRIPT = "/etc/haproxy/kube-api.lua"
+HAPROXY_DROP_IN = "/etc/systemd/system/haproxy.service.d/10-quorum-kubeadm.conf"
 HAPROXY_SOCKET = "/run/haproxy/admin.sock"
 # The manifests that the kubelet runs, and our copies of stopped or replaced ones.
 STATIC_PODS = "/etc/kubernetes/manifests"

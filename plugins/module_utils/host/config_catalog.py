@@ -8,7 +8,15 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
-from ..common.paths import CONTAINERD_CONFIG, CONTAINERD_IMPORTS, HAPROXY_CA_FILE, HAPROXY_CONFIG, KUBELET_CONF, PKI
+from ..common.paths import (
+    CONTAINERD_CONFIG,
+    CONTAINERD_IMPORTS,
+    HAPROXY_CA_FILE,
+    HAPROXY_CONFIG,
+    HAPROXY_SCRIPT,
+    KUBELET_CONF,
+    PKI,
+)
 from . import damaged_files as files
 from .daemons import UNITS
 from .kubeadm_files import COMPONENTS
@@ -72,6 +80,7 @@ CATALOG = (
     ),
     ConfigFile("/etc/etcd/etcd.env", ETCD),
     ConfigFile(HAPROXY_CONFIG, HAPROXY),
+    ConfigFile(HAPROXY_SCRIPT, HAPROXY),
     ConfigFile(HAPROXY_CA_FILE, HAPROXY, PUBLIC_PEM, is_shared=True),
     ConfigFile("/etc/keepalived/*", KEEPALIVED),
     ConfigFile("/usr/libexec/keepalived/*", KEEPALIVED),

@@ -19,6 +19,8 @@ MAINTENANCE_BITS, DRAIN_BITS = 0x01 | 0x02 | 0x20 | 0x40, 0x08 | 0x10
 # Value of srv_op_state for a server whose health check passes.
 OPERATIONAL = "2"
 POLL_SECONDS = 0.2
+# The backend that takes the connections while another has no server in service. Earlier releases have none.
+FALLBACK = "{}_fallback"
 # Sends one command to HAProxy and returns the response.
 SendCommand = Callable[[str], str]
 
@@ -33,6 +35,7 @@ class BackendServer:
     up: bool  # whether the health check passes, whatever the admin state
     sessions: int
     check: str
+    fallback_sessions: int = 0  # those of `sessions` that belong to the fallback
 
     @property
     def in_service(self) -> bool:
@@ -40,7 +43,7 @@ class BackendServer:
         return self.up and self.admin == "ready"
 
     def as_dict(self) -> dict[str, Any]:
-        return {key: value for key, value in asdict(self).items() if key != "name"}
+        return {key: value for key, value in asdict(self).items() if key not in ("name", "fallback_sessions")}
 
 
 @dataclass(frozen=True)
@@ -75,13 +78,15 @@ def read_servers(send: SendCommand, backend: str) -> dict[str, BackendServer]:
         name = row["svname"]
         if row["pxname"] == backend and name in states:
             state = states[name]
+            fallback_sessions = int(rows.get(f"{FALLBACK.format(backend)}/{name}", {}).get("scur") or 0)
             found[name] = BackendServer(
                 name=name,
                 status=row["status"],
                 admin=_admin(int(state["srv_admin_state"])),
                 up=state["srv_op_state"] == OPERATIONAL,
-                sessions=int(row["scur"] or 0),
+                sessions=int(row["scur"] or 0) + fallback_sessions,
                 check=_last_check(rows.get(row.get("tracked") or "", row)),
+                fallback_sessions=fallback_sessions,
             )
     return found
 
@@ -172,9 +177,14 @@ def set_state(send: SendCommand, request: ServerRequest, clock: polling.Clock, e
     closes = request.close_sessions and request.state == "drained" and servers[server.name].sessions > 0
     if closes:
         if effects:
-            run_command(send, f"shutdown sessions server {request.backend}/{server.name}", request.backend)
+            _close_sessions(send, request.backend, servers[server.name])
         servers[server.name] = replace(servers[server.name], sessions=0)
     return report(servers, server.name, changes or closes)
+
+
+def _close_sessions(send: SendCommand, backend: str, server: BackendServer) -> None:
+    for name in (backend, FALLBACK.format(backend)) if server.fallback_sessions else (backend,):
+        run_command(send, f"shutdown sessions server {name}/{server.name}", name)
 
 
 def run_command(send: SendCommand, command: str, backend: str) -> None:

@@ -10,7 +10,8 @@ from ..common.addresses import LOOPBACKS
 ADDRESS = LOOPBACKS[0]
 # The default of kube_local_proxy_port.
 PORT = 7445
-# How many health checks each API server gets per second, at most, from all proxies together.
+# How many health checks each API server gets per second, at most, from all proxies together. The fallback's
+# checks add a tenth.
 CHECKS_PER_SECOND = 100
 # Few steps, because a change reloads every proxy.
 CHECK_INTERVALS = (1, 2, 5, 10, 20, 50)

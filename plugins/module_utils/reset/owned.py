@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 
-from ..common.paths import MARKER, NFTABLES_DROP_IN, NFTABLES_RULES
+from ..common.paths import HAPROXY_DROP_IN, HAPROXY_SCRIPT, MARKER, NFTABLES_DROP_IN, NFTABLES_RULES
 from ..host.operations import RECORD_PATHS
 
 # The roles write this marker into the first lines of every file that could also have existed before.
@@ -66,7 +66,8 @@ MARKED = (
     "/usr/libexec/keepalived/check-haproxy",
     UNIT_FILES[KEEPALIVED],
     UNIT_FILES[HAPROXY],
-    "/etc/systemd/system/haproxy.service.d/10-quorum-kubeadm.conf",
+    HAPROXY_SCRIPT,
+    HAPROXY_DROP_IN,
     "/etc/etcd/etcd.env",
     "/etc/systemd/system/etcd.service.d/20-quorum-kubeadm-mounts.conf",
     UNIT_FILES[ETCD],

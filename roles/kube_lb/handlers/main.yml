@@ -1,5 +1,6 @@
 ---
-# A reload keeps established connections. A unit that this run just started is not reloaded.
+# After a reload, HAProxy's old process serves its open connections for 60 s (`hard-stop-after`), without health checks.
+# A unit that this run just started is not reloaded.
 - name: Reload HAProxy
   quorum.kubeadm.stale_units:
     name: haproxy.service

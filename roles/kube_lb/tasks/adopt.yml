@@ -1,9 +1,10 @@
 ---
-- name: adopt | Create the directories that the packages lack
-  ansible.builtin.import_tasks: directories.yml
-
-- name: adopt | Let HAProxy use the API's ports under SELinux
+- name: adopt | Prepare HAProxy's unit, and let it use the API's ports under SELinux
   quorum.kubeadm.host_config:
+    directories:
+      - path: "{{ __kube_lb_drop_in.path | dirname }}"
+      - path: "{{ __kube_lb_os.kube_lb_check_script | dirname }}"
+    files: ["{{ __kube_lb_drop_in }}"]
     selinux_booleans: "{{ __kube_lb_os.kube_lb_selinux_booleans }}"
 
 - name: adopt | Switch HAProxy and keepalived, or switch them back

@@ -1,7 +1,4 @@
 ---
-- name: Load balancer | Create the directories that the packages lack
-  ansible.builtin.import_tasks: directories.yml
-
 - name: Load balancer | Configure and start HAProxy and keepalived
   quorum.kubeadm.host_config:
     receipt: {name: kube_lb, known: "{{ kube_receipts }}"}

@@ -43,8 +43,11 @@ groups:
     rules:
       # API servers and load balancers
 
+      # While no API server is ready, the VIP still leads to those that respond.
       - alert: ApiUnavailable
-        expr: (max by (cluster) (up{job="kube-vip"}) or max by (cluster) (up{job="kube-api"})) == 0
+        expr: >-
+          (max by (cluster) (up{job="kube-vip"}) or max by (cluster) (up{job="kube-api"})) == 0
+          or max by (cluster) (haproxy_server_status{proxy="kube_api",state="UP"}) == 0
         for: 1m
         labels:
           severity: page
@@ -674,10 +677,11 @@ groups:
   - name: quorum-kubeadm-availability
     interval: 15s
     rules:
-      # The VIP leads only to ready API servers. At its own address, an API server also responds without etcd.
+      # An API server also responds without etcd, at its own address and through the VIP.
       - record: quorum_kubeadm:api_available
         expr: >-
-          max by (cluster) (up{job="kube-vip"})
+          max by (cluster) (up{job="kube-vip"}) * (quorum_kubeadm:etcd_tolerance >= bool 0)
+          or max by (cluster) (up{job="kube-vip"})
           or max by (cluster) (up{job="kube-api"}) * (quorum_kubeadm:etcd_tolerance >= bool 0)
           or max by (cluster) (up{job="kube-api"})
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 from itertools import groupby
 from pathlib import Path
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.balancer import (
     HAPROXY,
     KEEPALIVED,
@@ -102,9 +103,8 @@ def test_the_retirement_stops_a_load_balancer_that_has_left_its_group(tmp_path: 
     done = [
         call.arguments.get("absent") or call.arguments["units"][0]["name"] for call in plays.of("host_config", "lb2")
     ]
-    assert done == ["keepalived.service", "haproxy.service", ["/etc/haproxy/kube-ca.crt", HAPROXY]], plays.output[
-        -3000:
-    ]
+    files = [paths.HAPROXY_DROP_IN, paths.HAPROXY_SCRIPT, paths.HAPROXY_CA_FILE, HAPROXY]
+    assert done == ["keepalived.service", "haproxy.service", files], plays.output[-3000:]
     assert plays.of("endpoint_step", "w1")[-1].arguments == {"step": "record", "change": {}}
 
 

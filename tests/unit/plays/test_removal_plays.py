@@ -64,7 +64,7 @@ def servers(written: Call) -> list[str]:
     files = {entry["path"]: entry["content"] for entry in written.arguments["files"]}
     lines = [line.split() for line in files["/etc/haproxy/haproxy.cfg"].splitlines()]
     balanced = [words[1] for words in lines if words[:1] == ["server"] and "track" in words]
-    assert balanced == [words[1] for words in lines if words[:1] == ["server"] and "track" not in words]
+    assert balanced * 2 == [words[1] for words in lines if words[:1] == ["server"] and "track" not in words]
     return balanced
 
 

@@ -15,6 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import bal
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import balancer_switch
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.balancer_config import wire_settings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.balancer_files import BRIDGED, MANAGED, ORIGINAL
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import HAPROXY_DROP_IN, HAPROXY_SCRIPT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.keepalived_config import parse
@@ -128,13 +129,18 @@ def test_the_bridge_speaks_both_protocols_and_the_rollback_restores_the_files(tm
     assert original.block("authentication").value("auth_pass") == PASSWORD[:8]
     group = config.block("vrrp_sync_group").block("group").entries
     assert [entry.words for entry in group] == [own.words[1:], original.words[1:]]
+    additions = (HAPROXY_DROP_IN, HAPROXY_SCRIPT)
+    for path in additions:
+        machine.write(path, MARK)
     machine.reach(MANAGED)
     files.finish(machine)
+    assert all(map(machine.exists, additions))
     assert machine.read_text(KEEPALIVED) == OWN[1]["content"]
     machine.reach(BRIDGED, ORIGINAL)
     files.finish(machine)
     assert machine.is_original()
-    assert not machine.exists("/var/lib/quorum-kubeadm/adopted-vip")
+    assert not any(map(machine.exists, ("/var/lib/quorum-kubeadm/adopted-vip", *additions)))
+    assert machine.commands()[-1] == "systemctl daemon-reload"
 
 
 @pytest.mark.parametrize(

@@ -102,6 +102,8 @@ def test_alerts_fire_only_for_lasting_problems(tmp_path: Path) -> None:
         questions = [(f'alertname!~"Watchdog|{alert}"', minute, 0) for minute in range(5, 90, 3)]
         cases.append(check(name, healthy() | world, questions + ([(f'alertname="{alert}"', 40, 1)] if alert else [])))
     masked = {wd.checked("cp1"): "1x90", wd.addon_check("cp2"): DOWN, wd.addon_check("cp3"): DOWN}
+    unready = wd.off(*(wd.server(balancer, name) for balancer in ("lb1", "lb2") for name in wd.PLANES))
+    cases.append(check("no API server is ready", healthy() | unready, [('alertname="ApiUnavailable"', 40, 1)]))
     cases.append(check("a stopped timer hides nothing", healthy() | masked, [('alertname="AddonUnhealthy"', 40, 1)]))
     (tmp_path / "test.yml").write_text(json.dumps({"rule_files": ["rules.yml"], "tests": cases}))
     run(tmp_path, "test", "rules", "test.yml")
@@ -142,6 +144,7 @@ def test_availability_covers_only_the_observed_time(tmp_path: Path) -> None:
         "the VIP fails twice": ({wd.VIP: "1x49 0 0 1x47", api: "1x99"}, 98, 1500),
         "half of the samples are missing": ({wd.VIP: "1x24 stale _x49 0 1x23"}, 98, 750),
         "no VIP, and one API server is down": ({api: "0x99", wd.up("kube-api", "cp2"): "1x99"}, 100, 1500),
+        "the VIP responds without quorum": ({wd.VIP: "1x99", member: "1x99", leader: "1x39 0x9 1x49"}, 90, 1500),
         "no VIP, and no quorum": ({api: "1x99", member: "1x99", leader: "1x39 0x9 1x49"}, 90, 1500),
     }
     queries = ("round(100 * quorum_kubeadm:api_availability_30d)", "round(quorum_kubeadm:api_observed_seconds_30d)")
