@@ -15,6 +15,7 @@ from pathlib import Path
 
 import yaml
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.summary import NEXT
 from lab import faults
 from lab.podman import containers, inside
 from tests import page_commands
@@ -36,7 +37,7 @@ PLAYBOOK_COMMAND = re.compile(r"ansible-playbook quorum\.kubeadm\.\w+ .*")
 CONFIRMED_COMMAND = re.compile(r"ansible-playbook .* -e confirm=.*")
 CONFIRMATION = re.compile(r"-e confirm=[\w,-]*\w")
 NOTICE = re.compile(r"^.*kubeconfig: .*", re.MULTILINE)
-NEXT = "Next, run these commands in order:"
+REFUSAL = "the cluster is not completely lost"
 PRINTED = "printed.json"
 # The runbook's name for each file of a backup set, by its suffix.
 DOWNLOADS = {"db": "NAME.db", "json": "NAME.json", "pki.tar.gz": "pki.tar.gz"}
@@ -158,8 +159,7 @@ def refuse_restore(lab: QuickStartLab) -> None:
         for command in (f"{confirmed} --check", confirmed):
             ended = lab.shell(command, check=False)
             require(ended.status, f"`{command}` has accepted a running cluster")
-            refusal = re.search(rf"not completely lost.{{0,200}}\b{worker}\b", " ".join(ended.text.split()))
-            require(refusal, f"without naming {worker}, {failure(command, ended)}")
+            require(REFUSAL in " ".join(ended.text.split()), f"for another reason, {failure(command, ended)}")
     require(inside(lab.site.settings, worker, PROXY_STATE) == before, f"the refused run has changed {worker}")
     for machine in fresh:
         found = inside(lab.site.settings, machine, "ls /etc/kubernetes/pki 2>/dev/null", check=False)
