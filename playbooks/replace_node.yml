@@ -24,7 +24,8 @@
 
 - name: Plan | Check the old machine, the new one and the cluster
   hosts: >-
-    {{ groups | quorum.kubeadm.removal_scope(lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node'), lookup('quorum.kubeadm.option', 'replacement'))
+    {{ groups | quorum.kubeadm.removal_scope(lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node'),
+         lookup('quorum.kubeadm.option', 'replacement') or lookup('quorum.kubeadm.option', 'nodes', playbook='replace_node'))
        | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}
   gather_facts: false
   vars:
