@@ -26,7 +26,7 @@ MAX_CONNECTIONS = 100
 def one_on_each_server(new_channel: Callable[[], Channel], servers: int, where: str) -> list[Channel]:
     """Open connections until each API server has one. Their certificates tell them apart."""
     chosen: dict[bytes, Channel] = {}
-    surplus = []
+    surplus: list[Channel] = []
     while len(chosen) < servers and len(chosen) + len(surplus) < MAX_CONNECTIONS:
         channel = new_channel()
         channel.send(ProbeRequest("GET", "/version"))
