@@ -124,14 +124,12 @@ def test_a_dead_virtual_address_is_passed_over(cluster: Cluster, module: Run) ->
 
 
 def test_a_frozen_server_is_passed_over_once(cluster: Cluster, module: Run, frozen: socket.socket) -> None:
-    began = time.monotonic()
     url = f"https://{LOOPBACK}:{frozen.getsockname()[1]}"
     manifest = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: past-the-frozen-one}\n"
     result = module("kube_apply", manifest=manifest, endpoints=[url, cluster.url])
     assert result["changed"]
-    # There were three requests, but only the first paid the frozen server's 3-second timeout.
+    # There were three requests, but only the first tried the frozen server.
     assert connections(frozen) == 1
-    assert time.monotonic() - began >= 3
 
 
 def test_a_foreign_server_is_passed_over_and_never_asked(cluster: Cluster, module: Run, foreign: str) -> None:

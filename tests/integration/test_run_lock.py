@@ -26,11 +26,13 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, RefusedError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import READ_SECONDS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lease as run_lease
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lock as run_lock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock import LockHolder
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import lock_process
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock import state as run_state
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 from tests.integration.servers import LOOPBACK, Cluster, client_context, free_port, start_cluster, start_etcd
 from tests.integration.support import COLLECTIONS
 
@@ -199,6 +201,8 @@ def test_a_user_without_a_role_is_told_from_an_api_server_without_etcd(tmp_path:
         api = open_api({"kubeconfig": str(user), "endpoints": [], "timeout": 0}, dry_run=True)
         with pytest.raises(ApiError, match="403 Forbidden"):
             run_lease.read_holder(api)
+        admin = open_api({"kubeconfig": str(cluster.kubeconfig("admin.conf")), "endpoints": [], "timeout": 0}, True)
+        run_lease.require_etcd(admin)
 
         # A second voter that never starts takes the quorum away.
         connection = http.client.HTTPSConnection(LOOPBACK, urlsplit(etcd.url).port, timeout=30, context=etcd_context)
@@ -206,6 +210,14 @@ def test_a_user_without_a_role_is_told_from_an_api_server_without_etcd(tmp_path:
         peer = {"peerURLs": [f"https://{LOOPBACK}:{free_port()}"]}
         connection.request("POST", "/v3/cluster/member/add", json.dumps(peer))
         assert connection.getresponse().status == 200
+        # The server repeats the result of its last check for a second.
+        time.sleep(2)
+        began = time.monotonic()
+        with pytest.raises(UnreachableError, match="No API server can read from etcd"):
+            run_lease.require_etcd(admin)
+        assert "not a cluster administrator" in run_kubeconfig.problem(str(user), [cluster.url])
+        assert run_kubeconfig.problem(str(cluster.kubeconfig("admin.conf")), [cluster.url]) == ""
+        assert time.monotonic() - began < READ_SECONDS, "none of them waits for a response that needs etcd"
         cluster.server.process.kill()
         stack.callback(cluster.server.again().stop)
 
