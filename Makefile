@@ -10,8 +10,13 @@ export LAB_NAME ?= lab
 # The last directory has the lab's own build of helm, if an add-on needed it.
 export PATH := $(CURDIR)/.venv/bin:$(PATH):$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/quorum-kubeadm/helm
 
+# A lab that was started with QUICK_START=1 keeps the inventory that init wrote, until lab-down removes it.
+QUICK_START_INVENTORY := .build/quick-start/$(LAB_NAME)
+IS_QUICK_START := $(filter-out 0 no false,$(QUICK_START))$(wildcard $(QUICK_START_INVENTORY))
+ifneq ($(IS_QUICK_START),)
+INVENTORY := $(QUICK_START_INVENTORY)
 # inventories/lab matches only the default name, subnet and cache. Any other lab gets a generated inventory.
-ifeq ($(LAB_NAME)$(LAB_SUBNET)$(XDG_CACHE_HOME),lab)
+else ifeq ($(LAB_NAME)$(LAB_SUBNET)$(XDG_CACHE_HOME),lab)
 INVENTORY ?= inventories/lab
 else
 INVENTORY ?= .build/lab/$(LAB_NAME)
@@ -37,12 +42,16 @@ venv: ## The same with the test tools
 	@$(LINK_COLLECTION)
 
 .PHONY: lab
-lab: venv ## Download, build or reuse the software, start the node containers, run site, verify (options: ADDONS=web, KUBE_VERSION)
+lab: venv ## Download, build or reuse the software, start the node containers, run site, verify (options: QUICK_START=1, ADDONS=web, KUBE_VERSION)
 	@python3 -m lab needs
 	@python3 -m lab deps
+ifneq ($(IS_QUICK_START),)
+	@python3 -m lab quick-start $(if $(KUBE_VERSION),--kube-version $(KUBE_VERSION))
+else
 	@python3 -m lab prepare --write $(INVENTORY) $(if $(KUBE_VERSION),--kube-version $(KUBE_VERSION))
 	@python3 -m lab up
 	@[[ $(INVENTORY) != .build/* ]] || python3 -m lab inventory --write $(INVENTORY)
+endif
 	@$(if $(ADDONS),python3 -m lab addons $(ADDONS) --prefer-published --write $(INVENTORY))
 	@ansible-playbook site.yml -i $(INVENTORY) $(PLAYBOOK_ARGS)
 

@@ -19,8 +19,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from bench.cluster import BenchCluster
 from bench.priority import PROBER_NICE, prioritizing, raise_priority
+from lab.podman import network_namespace
 from lab.settings import CHECKOUT
-from lab.shell import output, run, wait_for
+from lab.shell import run, wait_for
 
 # Every availability figure uses these kinds of probes, each on a new and a persistent connection.
 RATE = 10.0
@@ -68,8 +69,7 @@ def _network_of(cluster: BenchCluster) -> list[str]:
     """Only the network is the node's. The prober keeps the host's files, cgroups and priority."""
     if not cluster.proxy_node:
         return []
-    pid = output(["podman", "inspect", "--format", "{{.State.Pid}}", cluster.settings.container(cluster.proxy_node)])
-    return ["nsenter", f"--net=/proc/{pid}/ns/net"]
+    return ["nsenter", f"--net={network_namespace(cluster.settings, cluster.proxy_node)}"]
 
 
 def report(out: Path) -> dict[str, Any]:

@@ -17,6 +17,7 @@ from lab.addon_files import Wanted
 from lab.cache import cached, content_key, file_sha256
 from lab.errors import LabError
 from lab.images import base_layer
+from lab.inventory import write_variables
 from lab.settings import CHECKOUT, Settings
 from lab.shell import run, say
 
@@ -196,16 +197,7 @@ def prepare(
         variables["kube_source_checksums"] = repacked
     if "metrics-server" in names:
         variables["kube_kubelet_serving_certificates"] = True
-    return _write(inventory / INVENTORY_FILE, variables)
-
-
-def _write(target: Path, variables: Mapping[str, Any]) -> Path:
-    fresh = target.with_name(f".{target.name}")
-    fresh.unlink(missing_ok=True)
-    # It has the certificate's key and the S3 credentials.
-    fresh.touch(mode=0o600)
-    fresh.write_text(json.dumps({"all": {"vars": variables}}, indent=1) + "\n", encoding="utf-8")
-    return fresh.replace(target)
+    return write_variables(inventory / INVENTORY_FILE, variables)
 
 
 def listed(inventory: Path) -> list[dict[str, Any]]:

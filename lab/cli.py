@@ -29,6 +29,7 @@ from lab import (
     nodes,
     probecli,
     publishing,
+    quick_start,
     s3,
     settings,
     status,
@@ -64,13 +65,11 @@ def parser() -> argparse.ArgumentParser:
 
     add("needs", _needs, "show the resources that a seven-node lab needs")
     add("deps", _deps, "install missing packages on this machine")
-    built = add("artifacts", _artifacts, "build or reuse the bundles")
-    built.add_argument("--kube-version", action="append", default=[], metavar="V")
-    built.add_argument(
-        "--prefer-published", action="store_true", help="download from upstream instead of compiling, if possible"
-    )
-    built.add_argument("--node-image", action="store_true", help="build the default node image at the same time")
+    _build_options(add("artifacts", _artifacts, "build or reuse the bundles"))
     _choice(add("prepare", _prepare, "choose the Kubernetes version, and get its bundle and the node image"))
+    _wanted_version(
+        add("quick-start", _quick_start, "start three nodes, and let the init playbook write the inventory")
+    )
     _kube_version(add("align", _align, "pin the Go modules of a release to the same dependency versions"))
     _kube_version(add("conformance", _conformance, "build or reuse Kubernetes' conformance suite and its images"))
     _kube_version(add("cilium", _cilium, "build or reuse Cilium and helm, and print the variables for Ansible"))
@@ -117,8 +116,20 @@ def parser() -> argparse.ArgumentParser:
     return top
 
 
+def _build_options(built: argparse.ArgumentParser) -> None:
+    built.add_argument("--kube-version", action="append", default=[], metavar="V")
+    built.add_argument(
+        "--prefer-published", action="store_true", help="download from upstream instead of compiling, if possible"
+    )
+    built.add_argument("--node-image", action="store_true", help="build the default node image at the same time")
+
+
 def _choice(sub: argparse.ArgumentParser) -> None:
     sub.add_argument("--write", type=Path, required=True, metavar="DIR", help="the inventory's directory")
+    _wanted_version(sub)
+
+
+def _wanted_version(sub: argparse.ArgumentParser) -> None:
     sub.add_argument("--kube-version", default="", metavar="V", help="default: the lab's, or the quickest to get")
 
 
@@ -190,14 +201,24 @@ def _artifacts(lab: Settings, args: argparse.Namespace) -> int:
 
 
 def _prepare(lab: Settings, args: argparse.Namespace) -> int:
+    version.record(args.write, _prepared_version(lab, args.write, args.kube_version))
+    return 0
+
+
+def _quick_start(lab: Settings, args: argparse.Namespace) -> int:
+    quick_start.require_no_other_lab(lab)
+    quick_start.up(lab, _prepared_version(lab, quick_start.directory(lab), args.kube_version))
+    return 0
+
+
+def _prepared_version(lab: Settings, directory: Path, named: str) -> str:
     with ThreadPoolExecutor(max_workers=1) as pool:
-        chosen = version.of_lab(lab, args.write, args.kube_version)
+        chosen = version.of_lab(lab, directory, named)
         image = pool.submit(nodeimage.ensure, lab)
         chosen = chosen or version.quickest(lab.cache)
         artifacts.build_all(lab, [chosen], prefer_published=True)
     image.result()
-    version.record(args.write, chosen)
-    return 0
+    return chosen
 
 
 def _align(lab: Settings, args: argparse.Namespace) -> int:
@@ -279,6 +300,7 @@ def _reset(lab: Settings, args: argparse.Namespace) -> int:
 
 def _down(lab: Settings, _args: argparse.Namespace) -> int:
     nodes.down(lab)
+    shutil.rmtree(quick_start.directory(lab), ignore_errors=True)
     return 0
 
 

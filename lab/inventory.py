@@ -124,3 +124,12 @@ def write(settings: Settings, directory: Path, more: Mapping[str, object] = Mapp
     fresh.write_text(current(settings, more))
     fresh.replace(hosts)
     return hosts
+
+
+def write_variables(target: Path, variables: Mapping[str, object]) -> Path:
+    """Write a JSON file for an inventory directory, with variables for all hosts. They may be secret."""
+    fresh = target.with_name(f".{target.name}")
+    fresh.unlink(missing_ok=True)
+    fresh.touch(mode=0o600)
+    fresh.write_text(json.dumps({"all": {"vars": variables}}, indent=1) + "\n", encoding="utf-8")
+    return fresh.replace(target)

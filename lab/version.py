@@ -18,18 +18,26 @@ from lab.shell import say
 
 # Ansible reads every file in an inventory directory.
 INVENTORY_FILE = "version.json"
+# An inventory from `init` pins the version in this file, which takes precedence.
+SETTINGS_FILE = "group_vars/all.yml"
+PINNED = re.compile(r"""^kube_version: *['"]?([\w.-]+).*$""", re.MULTILINE)
 MANIFEST = "/etc/kubernetes/manifests/kube-apiserver.yaml"
 IMAGE = re.compile(r"^\s*image: \S*kube-apiserver:v([\w.-]+)", re.MULTILINE)
 
 
 def recorded(inventory: Path) -> str:
     """Return the version in the inventory, or "" if it uses the default."""
+    if pinned := _pinned(inventory):
+        return pinned[1]
     path = inventory / INVENTORY_FILE
     return str(json.loads(path.read_text(encoding="utf-8"))["all"]["vars"]["kube_version"]) if path.is_file() else ""
 
 
 def record(inventory: Path, version: str) -> None:
     """Make the playbooks use this version."""
+    if pinned := _pinned(inventory):
+        (inventory / SETTINGS_FILE).write_text(PINNED.sub(f"kube_version: {version}", pinned.string), encoding="utf-8")
+        return
     path = inventory / INVENTORY_FILE
     if version == DEFAULT:
         path.unlink(missing_ok=True)
@@ -38,6 +46,11 @@ def record(inventory: Path, version: str) -> None:
     fresh = path.with_name(f".{path.name}")
     fresh.write_text(json.dumps({"all": {"vars": {"kube_version": version}}}) + "\n", encoding="utf-8")
     fresh.replace(path)
+
+
+def _pinned(inventory: Path) -> re.Match[str] | None:
+    path = inventory / SETTINGS_FILE
+    return PINNED.search(path.read_text(encoding="utf-8")) if path.is_file() else None
 
 
 def of_lab(settings: Settings, inventory: Path, named: str) -> str:

@@ -20,6 +20,7 @@ from dataclasses import replace
 from functools import partial
 
 from lab.podman import containers, inside
+from lab.quick_start import container_settings
 from tests import quick_start
 from tests.e2e.support import Run, Site
 from tests.faults.first_use import first_use_init, first_use_runbooks
@@ -28,7 +29,6 @@ from tests.faults.first_use.first_use_lab import (
     OVERRIDES,
     USER,
     FirstUseLab,
-    container_settings,
     failure,
     warnings_problem,
 )

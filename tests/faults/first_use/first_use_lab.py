@@ -14,12 +14,10 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-import yaml
-
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import is_ready
 from lab import addons, nodes, publishing
-from lab.inventory import GROUP_VARS
 from lab.podman import inside
+from lab.quick_start import container_settings
 from lab.settings import CHECKOUT
 from lab.shell import parallel, run
 from tests.e2e.support import PLAYBOOK, Run, Site
@@ -47,15 +45,7 @@ fi
 install -d -m 700 -o {USER} ~{USER}/.ssh
 ! mountpoint -q {nodes.BUNDLES} || umount {nodes.BUNDLES}
 """
-# These settings of inventories/lab are conveniences, or belong to Cilium.
-NOT_NEEDED = ("ansible_ssh_common_args", "kube_source", "kube_cni_cilium_values", "kube_host_swap")
 ANSIBLE_WARNING = re.compile(r"^(?:\[(?:DEPRECATION )?WARNING\]|\S+\.py:\d+: \w*Warning:).*", re.MULTILINE)
-
-
-def container_settings() -> dict[str, Any]:
-    """The variables without which Kubernetes does not start in a container."""
-    settings = yaml.safe_load((GROUP_VARS / "all.yml").read_text(encoding="utf-8"))
-    return {name: value for name, value in settings.items() if name not in NOT_NEEDED}
 
 
 def warnings_problem(ended: Run) -> str:

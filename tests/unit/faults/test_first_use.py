@@ -10,6 +10,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from lab.quick_start import container_settings
 from tests import page_commands
 from tests.e2e.support import Run
 from tests.faults.first_use import first_use, first_use_controller, first_use_lab
@@ -79,7 +80,7 @@ def test_the_user_inherits_only_what_pip_needs() -> None:
 
 
 def test_the_overrides_keep_host_key_checking_and_the_default_source() -> None:
-    names = first_use_lab.container_settings()
+    names = container_settings()
     assert "kube_preflight_allow_cgroup_v1" in names
     assert not [name for name in names if name.startswith(("ansible_", "kube_source", "kube_bundle"))]
 
