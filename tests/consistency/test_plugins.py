@@ -73,6 +73,7 @@ EDGE = {
     "ca_rotation/probes",
     "ca_rotation/usage",
     "run_lock/host_lock_file",
+    "snapshot/compressibility",
     "snapshot/directory",
     "snapshot/isolated_etcd",
     "snapshot/stream",

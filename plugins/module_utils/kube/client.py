@@ -227,7 +227,7 @@ class KubeApi:
         transient = None
         rejections: list[tuple[str, Response]] = []
         endpoints = list(self._endpoints)
-        for url in self._transport.in_turn(endpoints) if isinstance(self._transport, HttpsTransport) else endpoints:
+        for url in self._transport.in_order(endpoints) if isinstance(self._transport, HttpsTransport) else endpoints:
             try:
                 answer = self._send(url, request)
             except SendError as exc:

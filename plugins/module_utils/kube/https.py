@@ -81,7 +81,7 @@ class HttpsTransport:
         self._open: dict[str, Connection] = {}
         self._connecting: dict[str, Future[Connection]] = {}
 
-    def in_turn(self, endpoints: Sequence[str]) -> Iterator[str]:
+    def in_order(self, endpoints: Sequence[str]) -> Iterator[str]:
         """Yield the endpoints in this order, except that one which is slow to connect lets the others go first.
 
         Dead machines thus cost one timeout together, and none if another endpoint responds. Only connections are opened

@@ -39,14 +39,14 @@ def running_playbook(task_vars: Mapping[str, Any]) -> str:
 
 
 @dataclass(frozen=True)
-class HostRecord:
+class SshRecord:
     """What this run knows about one host: the file `up` once it has answered, or `down` with SSH's error."""
 
     up: Path
     down: Path
 
     @classmethod
-    def of(cls, playbook: str, host: str, options: Mapping[str, Any]) -> HostRecord:
+    def of(cls, playbook: str, host: str, options: Mapping[str, Any]) -> SshRecord:
         """Each playbook starts without records, because a wrapper may create machines between two of them."""
         identity = "\n".join([playbook, host, *(str(options.get(name) or "") for name in ROUTE)])
         name = f"quorum-kubeadm-host-{hashlib.sha256(identity.encode()).hexdigest()[:32]}"
@@ -81,7 +81,7 @@ def connecting(connection: Any, playbook: str, host: str, factor: int, *, always
 
     always: connect anyway, because the task waits for the host to come up.
     """
-    record = HostRecord.of(playbook, host, {name: connection.get_option(name) for name in ROUTE})
+    record = SshRecord.of(playbook, host, {name: connection.get_option(name) for name in ROUTE})
     if not always:
         if playbook in EXPECT_DOWN_HOSTS:
             record.probe(connection.get_options(), factor)

@@ -21,7 +21,7 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.down_hosts import HostRecord, running_playbook
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.down_hosts import SshRecord, running_playbook
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.timeout_factor import TimeoutsAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.run_lock.lock_relay import describe_host
@@ -37,7 +37,7 @@ class Step(PlanAction, TimeoutsAction):
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         playbook = running_playbook(task_vars)
         logins = {name: self._ssh_options(name, task_vars) for name in options["hosts"] if playbook}
-        records = {name: HostRecord.of(playbook, name, login) for name, login in logins.items() if login}
+        records = {name: SshRecord.of(playbook, name, login) for name, login in logins.items() if login}
 
         with ThreadPoolExecutor(max_workers=MAX_PARALLEL) as pool:
             list(pool.map(lambda name: records[name].probe(logins[name], self.timeout_factor), records))

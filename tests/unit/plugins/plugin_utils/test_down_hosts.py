@@ -19,7 +19,7 @@ import pytest
 from ansible import constants
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import ssh_probe
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.down_hosts import DOWN_SECONDS, HostRecord
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.down_hosts import DOWN_SECONDS, SshRecord
 from tests.ansible_run import COLLECTIONS
 
 TIMED_OUT = "ssh: connect to host 192.0.2.11 port 22: Connection timed out"
@@ -90,13 +90,13 @@ def test_a_record_holds_for_a_minute_and_only_for_a_host_that_has_never_answered
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(constants, "DEFAULT_LOCAL_TMP", str(tmp_path))
-    record = HostRecord.of("status", "cp1", OPTIONS)
+    record = SshRecord.of("status", "cp1", OPTIONS)
     record.note(REFUSED)
     assert record.error() == ""
     record.note(TIMED_OUT)
     assert record.error() == TIMED_OUT
-    assert HostRecord.of("site", "cp1", OPTIONS).error() == ""
-    assert HostRecord.of("status", "cp1", {**OPTIONS, "host": "192.0.2.21"}).error() == ""
+    assert SshRecord.of("site", "cp1", OPTIONS).error() == ""
+    assert SshRecord.of("status", "cp1", {**OPTIONS, "host": "192.0.2.21"}).error() == ""
     os.utime(record.down, (0, time.time() - DOWN_SECONDS))
     assert record.error() == ""
     record.note("")
