@@ -130,9 +130,14 @@ def modeled(_settings: lab_settings.Settings, _work: Path, args: argparse.Namesp
     yield from map(asdict, model.rows(args.seed))
 
 
-def soaked(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+def soaked(topology: str) -> Campaign:
     """Replay the model's operations and faults on one cluster."""
-    yield from map(asdict, soak.rows(settings, work, args.seed, args.points or (), reuse=kept(settings, args)))
+
+    def campaign(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+        rows = soak.rows(settings, work, args.seed, args.points or (), topology=topology, reuse=kept(settings, args))
+        yield from map(asdict, rows)
+
+    return campaign
 
 
 def upgraded(part: Callable[[upgrades.UpgradeCampaign], Iterator[FaultCase]], *, compared: bool = True) -> Campaign:
@@ -325,7 +330,8 @@ CAMPAIGNS: dict[str, Campaign] = {
     "snapshot-flips": damaged_snapshots,
     "model": modeled,
     "planted-bugs": lambda _settings, work, _args: map(asdict, planted.rows(work)),
-    "soak": soaked,
+    "soak": soaked("vip"),
+    "soak-proxies": soaked("proxies"),
     "restore": in_parts(restore.MACHINES, restore.CPUS, lambda site, only: restore.RestoreCampaign(site, only).steps()),
     "retired-key": on_lab(
         recovery_paths.ROTATED, recovery_paths.CPUS, lambda site: recovery_paths.RetiredKeyCampaign(site).steps()
@@ -462,7 +468,7 @@ def main() -> int:
         "--seed",
         type=int,
         default=anywhere.SEED,
-        help="anywhere-*, model, power-cuts, soak: the random seed (default: %(default)s)",
+        help="anywhere-*, model, power-cuts, soak*: the random seed (default: %(default)s)",
     )
     parser.add_argument(
         "--keep",

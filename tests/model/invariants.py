@@ -13,8 +13,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import CA_ROTATION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, COMPONENTS, ETCD
-from tests.model import manifests
-from tests.model.inventory import PROXIES
+from tests.model import kubeconfig, manifests
+from tests.model.inventory import ADDRESSES, PROXIES
 from tests.model.kubeadm import CA
 from tests.model.machine import Machine
 from tests.model.run import Run
@@ -56,6 +56,11 @@ def stranded_nodes(world: World) -> Iterator[str]:
         is_node = machine.is_on and KUBELET_CONF in machine.files and machine.name in world.inventory.hosts
         if is_node and machine.proxy_backends and world.ready_apis and not world.live_backends(machine):
             yield f"the proxy on {machine.name} has no live backend"
+
+
+def dead_kubeconfig(world: World) -> Iterator[str]:
+    if not kubeconfig.works(world):
+        yield f"the kubeconfig uses {kubeconfig.address(world)}, where no API server responds"
 
 
 def is_api_available(world: World) -> bool:
@@ -109,6 +114,7 @@ def leftovers(world: World) -> Iterator[str]:
     if disagreement := rotation_disagreement(world):
         yield disagreement
     yield from stranded_nodes(world)
+    yield from dead_kubeconfig(world)
     stored, server = world.store.objects, world.machines[world.ready_apis[0]]
     published = {
         "cluster-info": kubeconfig_text.first_field(stored[CLUSTER_INFO]["data"]["kubeconfig"], "trust"),
@@ -133,7 +139,7 @@ class RunWatch:
         self.before, self.run, self.world = before, run, run.world
         self.first_change = ""
         self.has_caused_outage = False
-        self.accept(before)
+        self.accept(self.world)
 
     def accept(self, world: World) -> None:
         """Compare the next step with this state. Call it after a fault, whose effects are not the run's either."""
@@ -144,7 +150,7 @@ class RunWatch:
         if (world.starts_in_parallel or is_too_small) and self.before.log is None:
             self.has_quorum = self.has_api = False
         self.stranded, self.fenced = set(stranded_nodes(world)), stopped_fenced_members(world)
-        self.has_backends = bool(world.ready_apis)
+        self.has_backends, self.has_kubectl = bool(world.ready_apis), kubeconfig.works(world)
 
     def _may_cause_outage(self) -> bool:
         run = self.run
@@ -166,7 +172,25 @@ class RunWatch:
         stranded = set(stranded_nodes(world)) - self.stranded
         if stranded and self.has_backends and run.playbook not in STOP_ETCD and not run.is_surprised:
             raise ViolationError("nodes keep a backend", f"after {cause}, {', '.join(sorted(stranded))}")
+        self._check_kubectl(cause)
         self.accept(world)
+
+    def _check_kubectl(self, cause: str) -> None:
+        """A planned operation moves the kubeconfig first. Nothing can do that for a VIP whose downtime is accepted."""
+        run, world, server = self.run, self.world, kubeconfig.address(self.world)
+        is_planned = self.before.ready_apis and run.playbook not in STOP_ETCD and not run.is_surprised
+        is_excused = server not in ADDRESSES.values() and (self._may_cause_outage() or run.layout.local_proxy_url)
+        if self.has_kubectl and world.ready_apis and is_planned and not (is_excused or kubeconfig.works(world)):
+            raise ViolationError("kubectl stays connected", f"{cause} has stopped {server}, which the kubeconfig uses")
+
+    def check_kubeconfig(self) -> None:
+        """After a run that was not killed. With only a VIP, there is no other server to choose."""
+        run, world = self.run, self.world
+        is_movable = run.layout.local_proxy_url and kubeconfig.address(world) in ADDRESSES.values()
+        has_other = not set(world.ready_apis).isdisjoint(run.layout.control_planes)
+        if is_movable and has_other and not (run.has_outage or kubeconfig.works(world)):
+            found = f"after {run.playbook}, the kubeconfig uses {kubeconfig.address(world)}, which is down"
+            raise ViolationError("a playbook reconnects kubectl", found)
 
     def after_failure(self) -> None:
         """A killed run cannot put anything back, but one that fails can."""

@@ -167,7 +167,7 @@ class Operator:
         """Returns whether the cluster has become healthy."""
         while True:
             verified = apply(self.world, VERIFY)
-            problems = [verified.message] if verified.status != PASSED else list(remaining_work(self.world))
+            problems = [verified.message] if verified.status != PASSED else list(remaining_work(verified.world))
             if not problems:
                 return self.runs_left >= 0
             self.log.append(f"verify: {'; '.join(problems)[:400]}")

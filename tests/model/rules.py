@@ -53,6 +53,8 @@ VARIANTS: dict[str, tuple[Action, ...]] = {
     "retire-endpoint": (Play("change_endpoint", endpoint_retire=True),),
 }
 OPERATIONS = BASIC_OPERATIONS | VARIANTS
+# These make sense only in a cluster with load balancers.
+NEED_VIP = ("change-endpoint", "retire-endpoint", "remove-balancer", "adopt-vip")
 # Between runs, lb2 and w2 would behave like lb1 and w1. During a run, one load balancer has its turn before the other.
 VICTIMS = (*CONTROL_PLANES, "w1", "lb1")
 # Only a failure that spares etcd can leave a cluster with quorum, but with a single API server.

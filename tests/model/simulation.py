@@ -13,7 +13,7 @@ from unittest.mock import patch
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
-from tests.model import actions, invariants
+from tests.model import actions, invariants, kubeconfig
 from tests.model.actions import API_OF, PREVIEWED, Action, Play
 from tests.model.drivers.playbooks import DRIVERS
 from tests.model.drivers.verify import CLOSING
@@ -132,6 +132,7 @@ class _Steps:
 def _play(before: World, play: Play) -> Outcome:
     world = before.copy()
     run = Run(world, play.playbook, play.options)
+    kubeconfig.fail_over(run)
     watch = invariants.RunWatch(before, run)
     steps = _Steps(play, run, watch)
     world.on_change = steps.on_change
@@ -141,6 +142,8 @@ def _play(before: World, play: Play) -> Outcome:
     fails_anyway = bool(play.outage) and status == FAILED and not apply(before, play.undisturbed()).has_finished
     if status in (REFUSED, FAILED) and not fails_anyway:
         watch.after_failure()
+    if status != KILLED:
+        watch.check_kubeconfig()
     watch.after_run(is_refused=status == REFUSED, has_passed=status == PASSED, message=message)
     # A check that stops a run halfway leaves it to be resumed, like any other failure.
     status = FAILED if status == REFUSED and run.has_outage else status
@@ -218,12 +221,12 @@ def _happen(before: World, action: Action) -> Outcome:
     return Outcome(world)
 
 
-_outcomes: dict[tuple[int, str], Outcome] = {}
+_outcomes: dict[tuple[int, str, str], Outcome] = {}
 
 
 def apply(world: World, action: Action) -> Outcome:
     """Raises ViolationError if the action breaks an invariant."""
-    key = world.fingerprint(), repr(action)
+    key = world.fingerprint(), world.kubeconfig, repr(action)
     if key not in _outcomes:
         if len(_outcomes) > CACHE_SIZE:
             _outcomes.clear()

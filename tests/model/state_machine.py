@@ -19,7 +19,6 @@ from tests.model.rules import CONTROL_PLANES, DURATIONS, OPERATIONS, VICTIMS, VI
 from tests.model.scenario import Scenario
 
 STEPS_PER_SEQUENCE = 8
-VIP_ONLY = Create()
 NAMES, POSITIONS = st.sampled_from(list(OPERATIONS)), st.integers(0, 999)
 
 
@@ -36,7 +35,7 @@ class Coverage:
 class ClusterMachine(RuleBasedStateMachine):
     def __init__(self, coverage: Coverage, layout: Create) -> None:
         super().__init__()
-        self.coverage, self.layout, self.scenario = coverage, layout, Scenario()
+        self.coverage, self.layout, self.scenario = coverage, layout, Scenario(layout)
 
     def _checked(self, change: Callable[[], object]) -> None:
         try:
@@ -91,7 +90,7 @@ class ClusterMachine(RuleBasedStateMachine):
         self.coverage.sequences.add(repr(self.scenario.actions))
 
 
-def search(number: int, sequences: int, coverage: Coverage, layout: Create = VIP_ONLY) -> None:
+def search(number: int, sequences: int, coverage: Coverage, layout: Create) -> None:
     """Run this many random sequences from a seed. Raises ViolationError, with a shrunk sequence in its notes."""
     options = settings(
         max_examples=sequences,

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from tests.model.actions import Action, Create, Play
 from tests.model.drivers.verify import CLOSING
 from tests.model.invariants import ViolationError
-from tests.model.rules import OPERATIONS
+from tests.model.rules import NEED_VIP, OPERATIONS
 from tests.model.scenario import Scenario
+from tests.model.topologies import PROXIES_ONLY, TOPOLOGIES, topology_of
 
 
 def stopped(operation: str, step: str) -> tuple[Action, ...]:
@@ -45,9 +48,33 @@ WITHOUT_RECORD: dict[str, tuple[Action, ...]] = {
 }
 
 
-def try_pair(state: str, operation: str, *create: Create) -> None:
-    """Raises ViolationError if the operation breaks an invariant in this state. `create` selects another cluster."""
-    scenario = Scenario(*create, *(UNFINISHED | WITHOUT_RECORD)[state])
+# These states are reached at another step if there is no load balancer.
+WITH_PROXIES: dict[str, tuple[Action, ...]] = {
+    "encryption": (
+        replace(PROXIES_ONLY, encrypted=False),
+        *stopped("enable-encryption", "cp1: delete the saved manifests"),
+    ),
+    "reboot": (PROXIES_ONLY, *stopped("reboot", "cp1: cordon")),
+    "maintain": (PROXIES_ONLY, *stopped("maintain", "cp1: cordon")),
+}
+STATES_OF_VIP = ("vip-takeover", "endpoint-switch", "endpoint-removal", "old-endpoint")
+
+
+def reach(state: str, topology: str) -> Scenario:
+    actions = (UNFINISHED | WITHOUT_RECORD)[state]
+    return Scenario(*(actions if topology == "vip" else WITH_PROXIES.get(state, (PROXIES_ONLY, *actions))))
+
+
+def topologies(state: str, operation: str) -> list[str]:
+    """Those in which this pair exists. The first is the one that always runs."""
+    if state in STATES_OF_VIP or operation in NEED_VIP:
+        return ["vip"]
+    return sorted(TOPOLOGIES, key=lambda name: name != topology_of(state, operation))
+
+
+def try_pair(state: str, operation: str, topology: str) -> None:
+    """Raises ViolationError if the operation breaks an invariant in this state."""
+    scenario = reach(state, topology)
     scenario.attempt(OPERATIONS[operation])
     # restore_cluster discards the operation, and reports the workers that depended on it.
     if scenario.outcome.message.startswith(CLOSING) and operation != "restore-cluster":

@@ -6,20 +6,23 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from unittest.mock import patch
 
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook
+from tests.model import kubeconfig
 from tests.model.actions import Action, Create, Destroy, Enlist, Play, PowerOff, PowerOn, Set, Unlist
-from tests.model.invariants import stranded_nodes
-from tests.model.inventory import PROXIES, VIP_VARIABLE
-from tests.model.rules import BASIC_OPERATIONS, OPERATIONS
+from tests.model.drivers.maintenance import Maintenance
+from tests.model.invariants import ViolationError, stranded_nodes
+from tests.model.inventory import ADDRESSES, PROXIES, VIP_VARIABLE
+from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
 from tests.model.simulation import PASSED, REFUSED
 from tests.model.state_machine import Coverage, search
-from tests.model.states import try_pair
+from tests.model.topologies import PROXIES_ONLY
 
-PROXIES_ONLY, WITH_VIP = Create(local_proxies=True, vip=False), Create(local_proxies=True)
+WITH_VIP = Create(local_proxies=True)
 REMOVAL = Play("remove_node", nodes="cp3", remove_confirm_no_tolerance=True)
 
 
@@ -125,12 +128,13 @@ def test_dead_load_balancers_stop_neither_the_nodes_nor_an_upgrade() -> None:
     assert "w1" in scenario.world.working_kubelets
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("operation", BASIC_OPERATIONS)
-@pytest.mark.parametrize("state", ["join", "ca-rotation"])
-def test_pair_has_a_way_out(state: str, operation: str) -> None:
-    """In these unfinished states, the proxies' backends or their CA are changing."""
-    try_pair(state, operation, PROXIES_ONLY)
+def test_the_invariants_notice_a_kubeconfig_that_stays_behind() -> None:
+    scenario = Scenario(PROXIES_ONLY, PowerOff("cp1"), Play("verify"), PowerOn("cp1"))
+    assert kubeconfig.address(scenario.world) == ADDRESSES["cp2"]
+    with patch.object(Maintenance, "release_kubeconfig"), pytest.raises(ViolationError, match="kubectl stays"):
+        scenario.do(Play("reboot", nodes="cp2"))
+    with patch.object(kubeconfig, "fail_over"), pytest.raises(ViolationError, match="reconnects kubectl"):
+        scenario.do(PowerOff("cp2"), Play("verify"))
 
 
 @pytest.mark.slow

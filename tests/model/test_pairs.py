@@ -2,27 +2,42 @@
 
 from __future__ import annotations
 
+from itertools import product
+
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import operations
 from tests.model.rules import BASIC_OPERATIONS
-from tests.model.scenario import Scenario
-from tests.model.states import UNFINISHED, WITHOUT_RECORD, try_pair
+from tests.model.states import UNFINISHED, WITHOUT_RECORD, reach, topologies, try_pair
+
+JOINS = ("site", "add-worker", "replace-wiped-control-plane")
+PAIRS = [*product(UNFINISHED, BASIC_OPERATIONS), *product(WITHOUT_RECORD, JOINS)]
+# In these states, the proxies' backends or their CA are changing.
+CHANGING_PROXIES = ("join", "ca-rotation")
+OTHER_HALF = pytest.mark.by_hand(reason="the same pair always runs in the other topology")
 
 
-@pytest.mark.parametrize("name", [operation.name for operation in operations.OPERATIONS])
-def test_each_unfinished_state_is_reached(name: str) -> None:
-    machines = Scenario(*UNFINISHED[name]).world.machines.values()
+@pytest.mark.parametrize(
+    ("name", "topology"),
+    [(operation.name, topology) for operation in operations.OPERATIONS for topology in topologies(operation.name, "")],
+)
+def test_each_unfinished_state_is_reached(name: str, topology: str) -> None:
+    machines = reach(name, topology).world.machines.values()
     assert any(name in operations.read_unfinished(machine) for machine in machines)
 
 
-@pytest.mark.parametrize("operation", BASIC_OPERATIONS)
-@pytest.mark.parametrize("state", UNFINISHED)
-def test_pair_has_a_way_out(state: str, operation: str) -> None:
-    try_pair(state, operation)
+@pytest.mark.parametrize(("state", "operation", "topology"), [(*pair, topologies(*pair)[0]) for pair in PAIRS])
+def test_pair_has_a_way_out(state: str, operation: str, topology: str) -> None:
+    try_pair(state, operation, topology)
 
 
-@pytest.mark.parametrize("operation", ["site", "add-worker", "replace-wiped-control-plane"])
-@pytest.mark.parametrize("state", WITHOUT_RECORD)
-def test_a_join_without_a_record_to_refuse_it_has_a_way_out(state: str, operation: str) -> None:
-    try_pair(state, operation)
+@pytest.mark.parametrize(
+    ("state", "operation", "topology"),
+    [
+        pytest.param(*pair, topology, marks=pytest.mark.slow if pair[0] in CHANGING_PROXIES else OTHER_HALF)
+        for pair in PAIRS
+        for topology in topologies(*pair)[1:]
+    ],
+)
+def test_pair_has_a_way_out_in_the_other_topology(state: str, operation: str, topology: str) -> None:
+    try_pair(state, operation, topology)

@@ -12,9 +12,10 @@ from tests.model.outages import is_slow, outages
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
 from tests.model.state_machine import Coverage, search
-from tests.model.states import UNFINISHED
+from tests.model.states import UNFINISHED, reach, topologies
+from tests.model.topologies import TOPOLOGIES
 
-SEED, SEQUENCES = 6, 6
+SEED, SEQUENCES = 6, 3
 
 
 def test_anything_fails_while_a_run_waits() -> None:
@@ -25,13 +26,14 @@ def test_anything_fails_while_a_run_waits() -> None:
 
 @pytest.mark.parametrize("state", UNFINISHED)
 def test_the_power_fails_and_a_worker_is_added_in_an_unfinished_state(state: str) -> None:
-    scenario = Scenario(*UNFINISHED[state])
+    scenario = reach(state, topologies(state, "add-worker")[0])
     hosts = scenario.world.inventory.hosts
     scenario.do(*map(PowerOff, hosts), *map(PowerOn, hosts))
     scenario.attempt(OPERATIONS["add-worker"])
 
 
-def test_random_sequences_keep_the_invariants() -> None:
+@pytest.mark.parametrize("topology", TOPOLOGIES)
+def test_random_sequences_keep_the_invariants(topology: str) -> None:
     coverage = Coverage()
-    search(SEED, SEQUENCES, coverage)
+    search(SEED, SEQUENCES, coverage, TOPOLOGIES[topology])
     assert len(coverage.states) > SEQUENCES

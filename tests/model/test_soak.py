@@ -12,11 +12,14 @@ from lab.errors import LabError
 from tests.faults.simulation.soak_backups import Discarded, lost_writes
 from tests.faults.simulation.soak_rounds import Event, Round, RunResult
 from tests.faults.simulation.soak_tracker import Facts, Tracker, facts_of
+from tests.model import kubeconfig
 from tests.model.actions import Action, Destroy, Elect, Play, PowerOff
+from tests.model.inventory import ADDRESSES
 from tests.model.observation import observe
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
 from tests.model.simulation import FAILED, KILLED, REFUSED, apply
+from tests.model.topologies import PROXIES_ONLY, TOPOLOGIES
 from tests.model.world import World
 
 
@@ -38,10 +41,21 @@ class SimulatedCluster:
     def observe(self, is_expected: object) -> Facts:
         return facts_of(observe(self.scenario.world))
 
+    def kubeconfig_host(self) -> str:
+        return next((name for name, own in ADDRESSES.items() if own == kubeconfig.address(self.scenario.world)), "")
 
-def test_a_killed_run_and_a_lost_machine_are_tracked_and_repaired() -> None:
-    cluster = SimulatedCluster()
-    current = Round(cluster, Tracker())
+    def kubectl_error(self) -> str:
+        return "" if kubeconfig.works(self.scenario.world) else "connection refused"
+
+
+def round_in(topology: str) -> tuple[SimulatedCluster, Round]:
+    cluster = SimulatedCluster(Scenario(TOPOLOGIES[topology]))
+    return cluster, Round(cluster, Tracker(TOPOLOGIES[topology]))
+
+
+@pytest.mark.parametrize("topology", TOPOLOGIES)
+def test_a_killed_run_and_a_lost_machine_are_tracked_and_repaired(topology: str) -> None:
+    cluster, current = round_in(topology)
     current.operate(OPERATIONS["change-flags"], progress=0.15)
     current.change([Destroy("w1")])
     current.recover()
@@ -59,17 +73,30 @@ def test_the_model_follows_the_leader_that_the_cluster_has_elected() -> None:
 
 
 @pytest.mark.parametrize(
-    "operations",
-    [("upgrade", "restore-cluster"), ("shutdown",), ("recover-snapshot", "replace-wiped-worker")],
-    ids="-".join,
+    ("topology", "operations"),
+    [("proxies", "upgrade restore-cluster"), ("vip", "shutdown"), ("proxies", "recover-snapshot replace-wiped-worker")],
 )
-def test_the_recommended_steps_work_without_going_back(operations: tuple[str, ...]) -> None:
-    cluster = SimulatedCluster()
-    current = Round(cluster, Tracker())
-    for name in operations:
+def test_the_recommended_steps_work_without_going_back(topology: str, operations: str) -> None:
+    cluster, current = round_in(topology)
+    for name in operations.split():
         current.operate(OPERATIONS[name])
     current.recover()
-    assert cluster.scenario.recovery() == []
+    assert (current.divergences, cluster.scenario.recovery()) == ([], [])
+
+
+def test_kubectl_may_fail_with_its_machine_but_not_after_the_next_playbook() -> None:
+    class StuckCluster(SimulatedCluster):
+        def kubeconfig_host(self) -> str:
+            return "cp1"
+
+        def kubectl_error(self) -> str:
+            return "no route to host"
+
+    current = Round(StuckCluster(Scenario(PROXIES_ONLY)), Tracker(PROXIES_ONLY))
+    current.change([PowerOff("cp1")])
+    assert current.divergences == []
+    current.play(Play("verify"))
+    assert current.divergences == ['after Play("verify"), kubectl fails through cp1: no route to host']
 
 
 def test_a_seed_determines_the_round() -> None:

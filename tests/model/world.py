@@ -67,6 +67,8 @@ class World:
         self.now = pki.START
         self.backups: Mapping[str, Backup] = {}
         self.leader = ""
+        # The user's file on the controller, as JSON. The fingerprint covers only the cluster.
+        self.kubeconfig = ""
         # Set while a play restarts all control planes at once, so that each can count on the others.
         self.starts_in_parallel = False
         self.on_change: Callable[[str], None] = lambda step: None

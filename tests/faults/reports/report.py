@@ -432,6 +432,7 @@ SECTIONS: dict[str, Section] = {
     "model": model.section,
     "planted-bugs": planted.section,
     "soak": soak.section,
+    "soak-proxies": lambda data: soak.section(data, "a real cluster with local proxies"),
     "restore": restore,
     "retired-key": report_runs.retired_key,
     "rollback": report_runs.rollback,

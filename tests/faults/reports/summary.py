@@ -42,6 +42,7 @@ SUBJECTS = {
     "model": "Random sequences of operations and faults, on a simulated cluster",
     "planted-bugs": "The model finds the bugs that are planted in the collection",
     "soak": "Random sequences on one real cluster, compared with the simulated one",
+    "soak-proxies": "The same on a cluster with local proxies and no VIP",
     "restore": "`restore_etcd` and `restore_cluster` under write load",
     "retired-key": "Restore of a snapshot from before a key rotation",
     "rollback": "Upgrade rollback with an external etcd",

@@ -11,13 +11,16 @@ from dataclasses import dataclass
 
 from bench.tables import source_line, table
 from tests.faults.reports.report_rows import Run, verdict
+from tests.model.topologies import TOPOLOGIES
 
-SEQUENCES = 300
+# In each topology.
+SEQUENCES = 150
 
 
 @dataclass(frozen=True)
 class SearchResult:
     seed: int
+    topology: str
     sequences: int
     states: int
     cpu_seconds: float
@@ -28,19 +31,24 @@ def rows(seed: int) -> Iterator[SearchResult]:
     from tests.model.invariants import ViolationError  # noqa: PLC0415 - the report must not need Hypothesis
     from tests.model.state_machine import Coverage, search  # noqa: PLC0415 - see above
 
-    coverage, started = Coverage(), time.process_time()
-    try:
-        search(seed, SEQUENCES, coverage)
-        problem = ""
-    except ViolationError as violation:
-        problem = f"{violation.invariant}: {coverage.last_failure}"
-    yield SearchResult(seed, len(coverage.sequences), len(coverage.states), time.process_time() - started, problem)
+    for topology, layout in TOPOLOGIES.items():
+        coverage, started = Coverage(), time.process_time()
+        try:
+            search(seed, SEQUENCES, coverage, layout)
+            problem = ""
+        except ViolationError as violation:
+            problem = f"{violation.invariant}: {coverage.last_failure}"
+        seconds = time.process_time() - started
+        yield SearchResult(seed, topology, len(coverage.sequences), len(coverage.states), seconds, problem)
 
 
 def section(data: Run) -> list[str]:
     """The campaign's section of results/details.md."""
     cells = [
-        [run["seed"], run["sequences"], run["states"], f"{run['cpu_seconds']:.0f}", verdict(run["problem"], "passed")]
+        [
+            *(run["seed"], run.get("topology", "vip"), run["sequences"], run["states"]),
+            *(f"{run['cpu_seconds']:.0f}", verdict(run["problem"], "passed")),
+        ]
         for run in data["runs"]
     ]
     return [
@@ -50,5 +58,5 @@ def section(data: Run) -> list[str]:
         "The collection's plans and checks ran against a simulated cluster. After each operation, interruption or "
         "fault, the printed next steps had to lead to a healthy cluster. Only distinct sequences and states count.",
         "",
-        *table(["seed", "sequences", "states", "CPU seconds", "result"], cells),
+        *table(["seed", "topology", "sequences", "states", "CPU seconds", "result"], cells),
     ]

@@ -4,7 +4,7 @@
 """Seeded operations and faults from tests/model on one real cluster, which is compared with the model after each.
 
 An application and the prober run throughout. After each round, the printed next steps must repair the cluster.
-With --keep, the soak continues on the same cluster:
+The campaign soak has a VIP, and soak-proxies has local proxies instead. With --keep, they continue on the same cluster:
 
     python3 -m tests.faults soak --keep --seed 7 --points 1-10
     python3 -m tests.faults soak --keep --seed 7 --points 11-20
@@ -21,6 +21,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger import read_ledger
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_files import FINAL, LEDGER, load
 from bench.probing import probing
@@ -37,9 +38,10 @@ from tests.faults.simulation.soak_lab import LabCluster
 from tests.faults.simulation.soak_rounds import Event, Round
 from tests.faults.simulation.soak_tracker import Tracker
 from tests.model.actions import Play, parse_action
-from tests.model.inventory import LAB_ADDRESSES, OLD_VERSION
+from tests.model.inventory import LAB_ADDRESSES, OLD_VERSION, VIP_VARIABLE
 from tests.model.recovery import VERIFY
 from tests.model.simulation import PASSED
+from tests.model.topologies import TOPOLOGIES
 
 ROUNDS = range(1, 13)
 WRITES_PER_SECOND = 2.0
@@ -59,16 +61,18 @@ class SoakRow:
 
 
 class Soak:
-    def __init__(self, site: Site, seed: int) -> None:
+    def __init__(self, site: Site, seed: int, topology: str) -> None:
         self.site, self.seed = site, seed
         # This directory outlives the campaign, like the lab.
-        self.state = site.cluster.work / "soak"
+        self.state = site.cluster.work / f"soak-{topology}"
         self.journal, self.probes = self.state / "journal.jsonl", self.state / "probes"
         self.backups = Backups(site, self.state, self.probes / LEDGER)
-        self.cluster, self.tracker = LabCluster(site, self.backups), Tracker()
+        self.cluster, self.tracker = LabCluster(site, self.backups), Tracker(TOPOLOGIES[topology])
 
     def install(self) -> None:
-        shutil.rmtree(self.state, ignore_errors=True)
+        # The other topology's journal would describe a lab that no longer exists.
+        for state in self.site.cluster.work.glob("soak*"):
+            shutil.rmtree(state)
         self.state.mkdir(mode=0o700, parents=True)
         self.site.cluster.recreate()
         self.cluster.write_inventory(self.tracker.world.inventory)
@@ -121,13 +125,19 @@ class Soak:
         if (result := last.play(VERIFY)).status != PASSED:
             raise LabError(f"verify fails at the end: {result.message}")
 
+    def _prober_options(self) -> list[str]:
+        """The prober keeps one server. Every round ends with cp1 in the cluster, but a node's proxy may be replaced."""
+        if self.tracker.world.inventory.variables[VIP_VARIABLE]:
+            return ["--goes-back"]
+        return ["--goes-back", "--server", https_url(self.site.settings.node("cp1").address, 6443)]
+
     def rows(self, numbers: Collection[int]) -> Iterator[SoakRow]:
         row, is_healthy = self.round(0, lambda _current: None)
         if row.story or row.problem:
             yield row
         if not is_healthy:
             return
-        with probing(self.site.cluster, self.probes, WRITES_PER_SECOND, ("write",), ("--goes-back",)):
+        with probing(self.site.cluster, self.probes, WRITES_PER_SECOND, ("write",), self._prober_options()):
             # The prober continues after a restore only if the snapshot has its objects.
             Round(self.cluster, self.tracker, self.record).play(Play("backup_etcd"))
             for number in numbers:
@@ -143,9 +153,12 @@ class Soak:
         yield SoakRow(0, self.seed, story, problem=row.problem or ("writes were lost" if lost or not acks else ""))
 
 
-def rows(settings: Settings, work: Path, seed: int, only: Collection[int], *, reuse: bool) -> Iterator[SoakRow]:
+def rows(
+    settings: Settings, work: Path, seed: int, only: Collection[int], *, topology: str, reuse: bool
+) -> Iterator[SoakRow]:
     say(f"soak: seed {seed}")
-    soak = Soak(Site(settings, LAB_ADDRESSES, work), seed)
+    machines = [name for name in LAB_ADDRESSES if TOPOLOGIES[topology].vip or not name.startswith("lb")]
+    soak = Soak(Site(settings, machines, work), seed, topology)
     if reuse and soak.journal.exists():
         soak.resume()
     else:
@@ -153,7 +166,7 @@ def rows(settings: Settings, work: Path, seed: int, only: Collection[int], *, re
     return soak.rows(only or ROUNDS)
 
 
-def section(data: report_rows.Run) -> list[str]:
+def section(data: report_rows.Run, cluster: str = "a real cluster") -> list[str]:
     """The campaign's section of results/details.md."""
     runs = data["runs"]
     cells = [
@@ -164,7 +177,7 @@ def section(data: report_rows.Run) -> list[str]:
         for run in runs
     ]
     return [
-        "## Random sequences on a real cluster",
+        f"## Random sequences on {cluster}",
         "",
         *source_line(data),
         f"The rounds had {sum(run['operations'] for run in runs)} playbook runs other than `verify` and "

@@ -20,11 +20,14 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polli
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Wait, read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import STATIC_PODS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.leftovers import RELOAD_HAPROXY
 from lab import faults, inventory, nodes, sshkey
 from lab.podman import containers, inside
 from lab.shell import parallel, say, wait_for
 from tests import failed_runs
+from tests.e2e.kubectl_probe import kubectl_probing
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site, first_errors
 from tests.faults.recovery.restore import DRAINED, ETCDCTL
@@ -33,9 +36,10 @@ from tests.faults.simulation.soak_rounds import RunResult
 from tests.faults.simulation.soak_tracker import Facts, facts_of
 from tests.faults.support.cases import save_output
 from tests.faults.support.killing import Point, kill_at
+from tests.lanes import KUBE_VERSION
 from tests.model import actions
 from tests.model.actions import PREVIEWED, Action, Play
-from tests.model.inventory import API_FLAGS, DEFAULTS, UNKNOWN_FLAG, Inventory
+from tests.model.inventory import API_FLAGS, DEFAULTS, UNKNOWN_FLAG, VIP_VARIABLE, Inventory
 from tests.model.machine import Files
 from tests.model.observation import HostState, Observation, host_state, node_states
 from tests.model.recovery import VERIFY
@@ -47,6 +51,8 @@ RUN_SECONDS = 30 * 60
 # with a cached Node, whose watch and then whose list each back off for up to a minute, and it does so every 10 seconds.
 SETTLE_SECONDS, POLL_SECONDS = 150, 5
 LOCK_SECONDS = 180
+# The cluster has settled by then, but HAProxy may not have noticed yet.
+KUBECTL_SECONDS = 30
 WAIT_FOR_LOCK = Wait("that run has ended")
 RESTORES = ("restore_etcd", "recover_quorum", "restore_cluster")
 CONFIRMATION = re.compile(r"-e confirm=(\S+)")
@@ -72,6 +78,8 @@ class LabCluster:
         content["all"]["vars"] |= {
             name: value for name, value in listed.variables.items() if value != DEFAULTS.get(name)
         }
+        if not listed.variables[VIP_VARIABLE]:
+            del content["all"]["vars"][VIP_VARIABLE]
         if UNKNOWN_FLAG in listed.variables[API_FLAGS]:
             content["all"]["vars"]["kube_control_plane_pods_timeout"] = 60
         (self.site.inventory / "hosts.yml").write_text(yaml.safe_dump(content, sort_keys=False), encoding="utf-8")
@@ -170,6 +178,16 @@ class LabCluster:
             if row["Status"].get("leader") == row["Status"]["header"]["member_id"]:
                 return name
         return ""
+
+    def kubeconfig_host(self) -> str:
+        address = endpoint_of(load(str(self.site.cluster.kubeconfig)).server)[0]
+        return next((name for name in self.site.cluster.names if self.settings.node(name).address == address), "")
+
+    def kubectl_error(self) -> str:
+        kubectl = self.settings.cache / "bundles" / KUBE_VERSION / "bin" / "kubectl"
+        with kubectl_probing(kubectl, self.site.cluster.kubeconfig, rate=1.0) as probe:
+            works = any(probe.successes for _attempt in polling.attempts(KUBECTL_SECONDS, 0.5))
+        return "" if works else "; ".join(probe.errors) or "no answer"
 
     def _is_busy(self) -> bool:
         """A module of a killed run continues on its host."""

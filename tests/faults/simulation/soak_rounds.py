@@ -14,8 +14,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
 from lab.errors import LabError
 from lab.shell import say
 from tests.faults.simulation.soak_tracker import Facts, Tracker
-from tests.model import recovery
+from tests.model import kubeconfig, recovery
 from tests.model.actions import Action, Destroy, Elect, Play, PowerOff, Set, Wipe
+from tests.model.inventory import ADDRESSES, VIP_VARIABLE
 from tests.model.rules import OPERATIONS, VICTIMS
 from tests.model.simulation import FAILED, KILLED, PASSED, apply
 from tests.model.world import World
@@ -51,6 +52,12 @@ class Cluster(Protocol):
     def observe(self, is_expected: Callable[[Facts], bool]) -> Facts:
         """Read the state. Components need time to react, so this waits a while for an expected one."""
 
+    def kubeconfig_host(self) -> str:
+        """The control plane that the user's kubeconfig points at, or "" for the VIP."""
+
+    def kubectl_error(self) -> str:
+        """Run kubectl with the unedited kubeconfig. "" if it works."""
+
 
 @dataclass(frozen=True)
 class Event:
@@ -80,6 +87,14 @@ class Round:
         say(f"soak: divergence: {divergence}")
         self.divergences.append(divergence)
 
+    def _check_kubectl(self, action: Action) -> None:
+        """It must work if its server is alive, and after a playbook wherever the model's kubeconfig does."""
+        host, worlds = self.cluster.kubeconfig_host(), self.tracker.worlds
+        is_alive = all(world.api_at(ADDRESSES.get(host) or world.inventory.variables[VIP_VARIABLE]) for world in worlds)
+        must_work = is_alive or (isinstance(action, Play) and all(map(kubeconfig.works, worlds)))
+        if must_work and (error := self.cluster.kubectl_error()):
+            self._report(f"after {action}, kubectl fails through {host or 'the VIP'}: {error}")
+
     def _tell(self, action: Action, result: RunResult, *, compare: bool) -> None:
         if divergence := self.tracker.advance(action, result.status):
             self._report(f"{divergence} {result.message}".strip())
@@ -88,6 +103,8 @@ class Round:
         facts = self.cluster.observe(self.tracker.agrees_with) if compare else {}
         if facts and (divergence := self.tracker.narrow(facts)):
             self._report(f"after {action}, {divergence}")
+        if compare:
+            self._check_kubectl(action)
         self.record(Event(action, result.status, facts))
 
     def change(self, actions: Sequence[Action]) -> None:
@@ -137,9 +154,11 @@ class Round:
             self.change([Set(edit.variable, variables.get(edit.variable)) for edit in edits if isinstance(edit, Set)])
 
     def disturb(self, rng: random.Random) -> None:
+        has_vip = bool(self.tracker.world.inventory.variables[VIP_VARIABLE])
+        victims = [name for name in VICTIMS if has_vip or not name.startswith("lb")]
         for _ in range(rng.choice((1, 2))):
             kind, operation = rng.choice(("operate", "operate", "interrupt", "fault")), OPERATIONS[rng.choice(REPLAYED)]
-            fault, progress = rng.choice(FAULTS)(rng.choice(VICTIMS)), rng.uniform(0.05, 0.6)
+            fault, progress = rng.choice(FAULTS)(rng.choice(victims)), rng.uniform(0.05, 0.6)
             if kind == "fault":
                 self.faults += 1
                 self.change([fault])
@@ -147,10 +166,8 @@ class Round:
                 self.operate(operation, progress if kind == "interrupt" else 0.0)
 
     def _is_healthy(self) -> bool:
-        return all(
-            apply(world, recovery.VERIFY).status == PASSED and not any(recovery.remaining_work(world))
-            for world in self.tracker.worlds
-        )
+        verified = (apply(world, recovery.VERIFY) for world in self.tracker.worlds)
+        return all(one.status == PASSED and not any(recovery.remaining_work(one.world)) for one in verified)
 
     def _ways(self) -> Iterator[recovery.Way]:
         """What the last run has printed, then the command that was interrupted, then what verify prints."""

@@ -18,6 +18,7 @@ from typing import Any
 from tests.model.actions import Action, Create, Play
 from tests.model.observation import Observation, observe
 from tests.model.simulation import KILLED, PASSED, apply
+from tests.model.topologies import VIP_ONLY
 from tests.model.world import World
 
 Facts = Mapping[str, Any]
@@ -64,8 +65,8 @@ def _distinct(candidates: Iterable[Candidate]) -> list[Candidate]:
 
 
 class Tracker:
-    def __init__(self) -> None:
-        self.candidates: list[Candidate] = [(apply(World(), Create()).world,)]
+    def __init__(self, layout: Create = VIP_ONLY) -> None:
+        self.candidates: list[Candidate] = [(apply(World(), layout).world,)]
 
     @property
     def worlds(self) -> list[World]:

@@ -20,7 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_record import RECORD
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
-from tests.model import kubeadm, modules, objects
+from tests.model import kubeadm, kubeconfig, modules, objects
 from tests.model.drivers import site
 from tests.model.drivers.verify import verify
 from tests.model.inventory import CNI, PROXIES, VIP_VARIABLE
@@ -133,8 +133,11 @@ def change_endpoint(run: Run) -> None:
     site.prepare(run, hosts, plan["prepared"], changes_endpoint=True)
     _serve(run, plan)
     _store(run, plan)
-    for machine in run.play("kube_endpoint_api"):
+    control_planes = run.play("kube_endpoint_api")
+    for machine in control_planes:
         _point_kubeconfig(machine, ADMIN_CONF, plan)
+    for machine in control_planes[:1]:
+        kubeconfig.copy_from(run, machine, new_endpoint=True)
     for machine in run.play("kube_endpoint_kubelet"):
         _point_kubeconfig(machine, KUBELET_CONF, plan)
     if run.play("kube_endpoint_switched"):

@@ -12,7 +12,7 @@ import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.control_plane_check import ControlPlane
-from tests.model import modules
+from tests.model import kubeconfig, modules
 from tests.model.drivers import keepalived, service
 from tests.model.modules import Result
 from tests.model.run import Run, TaskFailedError, fail
@@ -172,7 +172,7 @@ class Maintenance:
         self.run.wait()
 
     def release_kubeconfig(self) -> None:
-        """The model has no kubeconfig on the controller."""
+        kubeconfig.update_contexts(self.run, [self.name])
 
     def drain_api_server(self) -> None:
         for balancer in self.plan["drain_on"]:

@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power import record
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
-from tests.model import modules
+from tests.model import kubeconfig, modules
 from tests.model.drivers import service
 from tests.model.drivers.backup import take_backup
 from tests.model.drivers.maintenance import Maintenance
@@ -146,6 +146,7 @@ def startup(run: Run) -> None:
     for name in run.hosts("kube_startup"):
         service.wait_until_healthy(run, name)
     run.take_lock()
+    kubeconfig.update_contexts(run)
     for machine in run.play("kube_startup"):
         if run.inputs[machine.name]["uncordon"]:
             service.uncordon(run, machine.name)

@@ -10,7 +10,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.membership_run
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import removal_scope
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
-from tests.model import modules
+from tests.model import kubeconfig, modules
 from tests.model.drivers import service, site
 from tests.model.drivers.maintenance import Maintenance
 from tests.model.drivers.verify import verify
@@ -85,9 +85,15 @@ def _remove(run: Run, removal: dict[str, Any], turn: str) -> None:
         run.world.delete_node(node["name"])
 
 
+def _follow_control_planes(run: Run) -> None:
+    if run.scheduled.get("kube_removal_proxy_nodes"):
+        kubeconfig.update_contexts(run)
+
+
 def remove_node(run: Run) -> None:
     removal = _plan(run, run.option("nodes").split(","), "")
     _remove(run, removal, "first")
+    _follow_control_planes(run)
     verify(run, run.scheduled.get("kube_removal_report", []), due=removal["schedule"]["due"])
 
 
@@ -108,6 +114,7 @@ def replace_node(run: Run) -> None:
     site.apply(run)
     _remove(run, removal, "last")
     run.derive_layout(retired)
+    _follow_control_planes(run)
     verify(run, run.scheduled.get("kube_removal_report", []), due=due)
 
 

@@ -33,7 +33,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods_hold import read_status
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
-from tests.model import kubeadm, modules
+from tests.model import kubeadm, kubeconfig, modules
 from tests.model.drivers import service
 from tests.model.drivers.maintenance import Maintenance, check
 from tests.model.drivers.verify import verify
@@ -137,6 +137,7 @@ def _restart(run: Run, machine: Machine, stages: list[str], *, api_down: bool) -
         )
         remove_marker(machine)
     Maintenance(run, name, ["api_server", "kubelet"] if is_drained else ["api_server"]).give_back()
+    kubeconfig.copy_from(run, machine)
 
 
 def renew_certificates(run: Run) -> None:
@@ -146,6 +147,7 @@ def renew_certificates(run: Run) -> None:
         check(run, name, ["api_server", "etcd"])
     for machine in run.play("kube_renew_files"):
         _renew_files(run, machine)
+        kubeconfig.copy_from(run, machine)
     for machine in run.play("kube_renew_control_plane"):
         _restart(run, machine, plan["stages"], api_down=plan["api_down"])
     for machine in (*run.play("kube_renew_kubelet"), *run.play("kube_renew_worker")):

@@ -33,7 +33,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import regi
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.backup_files import extended_cas
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import restore_hosts
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import due_after_site
-from tests.model import modules
+from tests.model import kubeconfig, modules
 from tests.model.drivers import reconcile, service, site
 from tests.model.drivers.backup import ETC
 from tests.model.drivers.encryption import write_keys
@@ -216,6 +216,12 @@ def _start_members(run: Run, plan: Mapping[str, Any]) -> None:
         raise fail("the restored members do not become healthy")
 
 
+def _reconnect(run: Run, serving: Sequence[Machine]) -> None:
+    if serving:
+        kubeconfig.update_contexts(run)
+    service.undo_drain(run, [machine.name for machine in serving])
+
+
 def restore_etcd(run: Run) -> None:
     plan = _plan(run, "restore_plan")
     for machine in run.play("kube_restore_copy"):
@@ -228,7 +234,7 @@ def restore_etcd(run: Run) -> None:
     serving = run.play("kube_restore_serve")
     for machine in serving:
         service.start_pods(machine)
-    service.undo_drain(run, [machine.name for machine in serving])
+    _reconnect(run, serving)
     reconcile.match_hosts(run, run.hosts("kube_restore_kubelet"))
     if serving:
         _report(run, plan)
@@ -249,7 +255,7 @@ def recover_quorum(run: Run) -> None:
     serving = run.play("kube_recover_serve")
     for machine in serving:
         service.start_pods(machine)
-    service.undo_drain(run, [machine.name for machine in serving])
+    _reconnect(run, serving)
     reconcile.match_hosts(run, run.hosts("kube_recover_kubelet"))
     if serving:
         _report(run, plan)

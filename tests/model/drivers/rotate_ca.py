@@ -13,6 +13,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.invent
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation.changes import HostStage
+from tests.model import kubeconfig
 from tests.model.drivers import service
 from tests.model.drivers.backup import take_backup
 from tests.model.drivers.maintenance import Maintenance, check
@@ -141,6 +142,7 @@ def _pass(run: Run, plan: Plan, keyring: Plan, name: str) -> None:
     for host in _play(run, f"{name}_kubelet"):
         host.enter(keyring, stage, slots.KUBELET)
     for host in _play(run, f"{name}_api"):
+        kubeconfig.copy_from(run, host.machine)
         host.update_cluster(token_secrets=plan["token_secrets"], after_outage=plan["outage"])
     for host in _play(run, f"{name}_all"):
         _prove(run, host, stage)

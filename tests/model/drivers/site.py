@@ -30,7 +30,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import j
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import desired_settings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.later_stages import StageContext, etcd_members
-from tests.model import modules, objects
+from tests.model import kubeconfig, modules, objects
 from tests.model.drivers import service
 from tests.model.drivers.verify import verify
 from tests.model.inventory import ADDRESSES, CNI, ENCRYPTION, PROXIES, VERSION, VIP_VARIABLE, node_endpoint
@@ -183,6 +183,15 @@ def _configure_proxies(run: Run) -> None:
         update_proxy(run, machine)
 
 
+def _equip_cluster(run: Run, seed: str) -> None:
+    if run.world.kubeconfig:
+        kubeconfig.update_contexts(run)
+    else:
+        kubeconfig.copy_from(run, run.machine(seed))
+    if objects.AGENTS[run.variables[CNI]] not in run.world.store.objects:
+        run.world.apply(objects.pod_network(run.variables[CNI]), "apply the pod network")
+
+
 def _start_cluster(run: Run, restore: Callable[[Machine], None] | None) -> None:
     """phases/site_first_control_plane.yml."""
     for machine in run.play("kube_site_init"):
@@ -200,8 +209,8 @@ def _start_cluster(run: Run, restore: Callable[[Machine], None] | None) -> None:
     for machine in run.play("kube_site_start"):
         if run.inputs[machine.name]["starts_cluster"]:
             _init(run, machine)
-    if run.hosts("kube_site_present") and objects.AGENTS[run.variables[CNI]] not in run.world.store.objects:
-        run.world.apply(objects.pod_network(run.variables[CNI]), "apply the pod network")
+    if hosts := run.hosts("kube_site_present"):
+        _equip_cluster(run, run.inputs[hosts[0]]["seed"])
 
 
 def apply(
