@@ -52,7 +52,12 @@
   gather_facts: false
   serial: 1
   any_errors_fatal: true
+  roles: [quorum.kubeadm.kube]
   tasks:
+    # A node whose kubelet is down was not drained.
+    - name: Drain | Point the controller's kubeconfig at another control plane
+      ansible.builtin.import_tasks: ../tasks/service/release_kubeconfig.yml
+
     - name: Drain | Stop the API server gracefully
       quorum.kubeadm.static_pods_hold:
         state: stopped
@@ -144,7 +149,12 @@
   any_errors_fatal: true
   vars:
     kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
+    - name: API servers | Point the controller's kubeconfig at another control plane
+      ansible.builtin.import_tasks: ../tasks/service/release_kubeconfig.yml
+      when: __cluster.local_proxy_url is truthy
+
     - name: API servers | Restart with the new endpoints
       ansible.builtin.include_role:
         name: quorum.kubeadm.kube_control_plane

@@ -31,7 +31,12 @@
   any_errors_fatal: true
   vars:
     kube_control_plane_etcd_endpoints: "{{ __site.etcd.endpoints }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
+    - name: API servers | Point the controller's kubeconfig at another control plane
+      ansible.builtin.import_tasks: ../tasks/service/release_kubeconfig.yml
+      when: __cluster.local_proxy_url is truthy
+
     - name: API servers | Restart with the new endpoints
       ansible.builtin.include_role:
         name: quorum.kubeadm.kube_control_plane

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from itertools import product
 
 import pytest
@@ -14,7 +15,12 @@ JOINS = ("site", "add-worker", "replace-wiped-control-plane")
 PAIRS = [*product(UNFINISHED, BASIC_OPERATIONS), *product(WITHOUT_RECORD, JOINS)]
 # In these states, the proxies' backends or their CA are changing.
 CHANGING_PROXIES = ("join", "ca-rotation")
-OTHER_HALF = pytest.mark.by_hand(reason="the same pair always runs in the other topology")
+
+
+def try_other_half(pairs: Iterable[tuple[str, str]]) -> None:
+    for pair in pairs:
+        for topology in topologies(*pair)[1:]:
+            try_pair(*pair, topology)
 
 
 @pytest.mark.parametrize(
@@ -31,13 +37,12 @@ def test_pair_has_a_way_out(state: str, operation: str, topology: str) -> None:
     try_pair(state, operation, topology)
 
 
-@pytest.mark.parametrize(
-    ("state", "operation", "topology"),
-    [
-        pytest.param(*pair, topology, marks=pytest.mark.slow if pair[0] in CHANGING_PROXIES else OTHER_HALF)
-        for pair in PAIRS
-        for topology in topologies(*pair)[1:]
-    ],
-)
-def test_pair_has_a_way_out_in_the_other_topology(state: str, operation: str, topology: str) -> None:
-    try_pair(state, operation, topology)
+@pytest.mark.slow
+@pytest.mark.parametrize("state", CHANGING_PROXIES)
+def test_changing_proxies_have_a_way_out_in_both_topologies(state: str) -> None:
+    try_other_half(pair for pair in PAIRS if pair[0] == state)
+
+
+@pytest.mark.by_hand(reason="each of these pairs always runs in the other topology")
+def test_every_pair_has_a_way_out_in_both_topologies() -> None:
+    try_other_half(pair for pair in PAIRS if pair[0] not in CHANGING_PROXIES)

@@ -63,6 +63,7 @@ def _take_out_of_service(run: Run, schedule: dict[str, Any], prefix: str) -> Non
     for name in run.hosts(f"{prefix}_drain"):
         Maintenance(run, name, ["pods", "api_server"], balancers=schedule["balancers_to_drain"][name]).leave()
     for machine in run.play(f"{prefix}_api_server"):
+        kubeconfig.update_contexts(run, [machine.name])
         service.stop_pods(machine, [API], temporary=True)
 
 

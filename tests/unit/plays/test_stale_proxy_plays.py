@@ -18,7 +18,7 @@ from tests.unit.plays.test_proxy_operation_plays import OFF, backends
 from tests.unit.plays.test_renewal_plays import expiring
 from tests.unit.plays.test_rotation_plays import with_new_key
 from tests.unit.plugins.module_utils.verify.test_verify_hosts import HEALTHY
-from tests.unit.preflight_world import ADDRESSES, PLANES
+from tests.unit.preflight_world import ADDRESSES, PLANES, external
 
 
 def with_stale_worker(plays: Rehearsal) -> Rehearsal:
@@ -90,3 +90,24 @@ def test_a_removal_does_not_strand_a_running_worker_that_it_cannot_update(tmp_pa
         node["created"] = "2026-01-01T00:00:00Z" if node["name"] in ("cp3", "w2") else "2026-02-01T00:00:00Z"
     assert plays.play("remove_node", "-e", "nodes=cp3", "-e", "remove_confirm_no_tolerance=true") != 0
     assert "w2: the node is Ready, but its proxy cannot be read, and may lose the API when cp3" in refusal(plays)
+
+
+def test_new_etcd_endpoints_wait_for_the_proxies_and_move_the_kubeconfig(tmp_path: Path) -> None:
+    """The API servers lack etcd3. site updates the proxy before it restarts them, but a limited run cannot."""
+    world = external().external("etcd1", "etcd2").with_local_proxies()
+    world.nodes["w1"]["origin"]["haproxy"]["backends"] = {"cp1": f"{ADDRESSES['cp1']}:6443"}
+    plays = Rehearsal(tmp_path / "rehearsal", world)
+    plays.settle("etcd1", "etcd2", "etcd3")
+    assert plays.play("site", "--limit", "kube_control_plane,etcd") != 0
+    assert "w1: its proxy has missed a change" in refusal(plays), plays.output[-3000:]
+
+    plays.play("site")
+    steps = [
+        f"{call.module} {call.host}"
+        for call in plays.calls
+        if call.arguments.get("stopping") or (call.arguments.get("action") == "api_server" and not call.check)
+    ]
+    assert steps == [f"{module} {name}" for name in PLANES for module in ("kubeconfig", "kubeadm")], plays.output[
+        -3000:
+    ]
+    assert backends(plays, "w1") == [list(PLANES)]
