@@ -15,7 +15,7 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition,
 from tests.model.actions import Action, Age, Create, Destroy, Play, PowerOff, PowerOn, Wipe
 from tests.model.invariants import ViolationError
 from tests.model.observation import Observation, observe
-from tests.model.rules import CONTROL_PLANES, DURATIONS, OPERATIONS, VICTIMS, VICTIMS_DURING_RUNS
+from tests.model.rules import CONTROL_PLANES, DURATIONS, NEED_VIP, OPERATIONS, VICTIMS, VICTIMS_DURING_RUNS
 from tests.model.scenario import Scenario
 
 STEPS_PER_SEQUENCE = 8
@@ -46,11 +46,15 @@ class ClusterMachine(RuleBasedStateMachine):
             self.coverage.last_failure = repr(self.scenario)
             raise
 
+    def _operation(self, name: str) -> Sequence[Action]:
+        """Without load balancers, a new VIP would be an external one, which the model cannot provide."""
+        return OPERATIONS["site" if name in NEED_VIP and not self.layout.vip else name]
+
     def _disturb(self, name: str, position: int, fault: Callable[[Play, str], Play]) -> None:
         def at_position(play: Play, steps: Sequence[str]) -> Play:
             return fault(play, steps[position % len(steps)])
 
-        self._checked(lambda: self.scenario.disturb(OPERATIONS[name], at_position))
+        self._checked(lambda: self.scenario.disturb(self._operation(name), at_position))
 
     @initialize(encrypted=st.sampled_from((True, False)), leader=st.sampled_from(CONTROL_PLANES[::-1]))
     def create(self, encrypted: bool, leader: str) -> None:
@@ -58,7 +62,7 @@ class ClusterMachine(RuleBasedStateMachine):
 
     @rule(name=NAMES)
     def operate(self, name: str) -> None:
-        self._checked(lambda: self.scenario.attempt(OPERATIONS[name]))
+        self._checked(lambda: self.scenario.attempt(self._operation(name)))
 
     @rule(name=NAMES, position=POSITIONS)
     def interrupt(self, name: str, position: int) -> None:
