@@ -12,6 +12,7 @@ from itertools import combinations
 import pytest
 
 from tests.model.actions import PREVIEWED, Action, Create, Destroy, Enlist, Play, PowerOff, Wipe
+from tests.model.drivers.backup import MANUAL
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
 from tests.model.simulation import PASSED, REFUSED
@@ -21,7 +22,6 @@ THREE, FIVE = ("cp1", "cp2", "cp3"), ("cp1", "cp2", "cp3", "cp4", "cp5")
 GROW = (Enlist("cp4"), Enlist("cp5"), Play("add_nodes", nodes="cp4,cp5"))
 # The replacements that are running before the recovery. Each other one starts just before its command.
 RUNNING = {"none": slice(0), "all": slice(None), "last": slice(-1, None)}
-SNAPSHOT = OPERATIONS["restore"][-1].options["snapshot"]
 
 
 def passes(scenario: Scenario, *actions: Action) -> None:
@@ -58,7 +58,7 @@ def test_the_first_two_control_planes_are_replaced_through_the_third() -> None:
 def test_any_two_of_three_are_lost(topology: str, running: str) -> None:
     for lost in combinations(THREE, 2):
         recover(Scenario(TOPOLOGIES[topology]), lost, lost[RUNNING[running]], "recover_quorum")
-        recover(Scenario(TOPOLOGIES[topology]), lost, lost[RUNNING[running]], "restore_etcd", snapshot=SNAPSHOT)
+        recover(Scenario(TOPOLOGIES[topology]), lost, lost[RUNNING[running]], "restore_etcd", snapshot=MANUAL)
 
 
 @pytest.mark.slow
