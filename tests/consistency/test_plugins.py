@@ -62,6 +62,7 @@ EDGE = {
     "os_release/debian_upgrade",
     "kubeadm/static_pod_host",
     "load_balancer/haproxy_socket",
+    "load_balancer/in_service",
     "load_balancer/reachability",
     "monitoring/client_certificate",
     "move/host",

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from ..common.next_steps import THEN_RERUN, Manual, NextStep
 from ..errors import UnreachableError
 from .channel import Channel, ProbeRequest
 
@@ -42,6 +43,6 @@ def one_on_each_server(new_channel: Callable[[], Channel], servers: int, where: 
             "The prober did not reach every API server",
             where=where,
             found=f"{MAX_CONNECTIONS} connections reached {len(chosen)} of {servers}",
-            next_step="Wait until all API servers are in service",
+            next_step=NextStep(Manual("Bring all API servers into service"), ", ", THEN_RERUN),
         )
     return list(chosen.values())
