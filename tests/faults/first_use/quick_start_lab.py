@@ -19,7 +19,7 @@ import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_report import longest_gap
 from bench.priority import PROBER_NICE, prioritizing
-from lab import faults
+from lab import faults, nodes
 from lab.background import repeating
 from lab.errors import LabError
 from lab.podman import containers
@@ -212,6 +212,7 @@ class QuickStartLab(FirstUseLab):
         self, limit: float | None = None, *, rate: float = RATE, kubeconfig: Path | None = None
     ) -> Iterator[KubectlProbe]:
         """Record the longest gap that new kubectl processes see during the block."""
+        nodes.set_cpu_weight()
         with prioritizing(self.site.settings), self.probe(kubeconfig or self.kubeconfig, rate) as probe:
             yield probe
             time.sleep(AFTER_SECONDS)
