@@ -22,13 +22,12 @@ from bench.operations import PLANNED_SECONDS
 from lab.podman import containers, inside
 from lab.releases import RELINKED
 from tests import page_commands, quick_start
-from tests.e2e.kubectl_probe import RATE
 from tests.e2e.support import Site
 from tests.faults.first_use import first_use
 from tests.faults.first_use import quick_start_recovery as recovery
 from tests.faults.first_use.first_use_lab import INVENTORY
 from tests.faults.first_use.first_use_runbooks import DOCS, commands
-from tests.faults.first_use.quick_start_lab import NODES, PLANES, QuickStartLab, playbook
+from tests.faults.first_use.quick_start_lab import NODES, PLANES, RATE, RATE_WITHOUT_LIMIT, QuickStartLab, playbook
 from tests.faults.networking.proxy_lab import context_servers, require
 from tests.faults.reports import report_rows
 from tests.faults.support import logged_campaign
@@ -130,7 +129,7 @@ def use_dns_name(lab: QuickStartLab) -> None:
 
 def lose_first_address(lab: QuickStartLab) -> None:
     colleague = lab.controller.path(COLLEAGUE)
-    with lab.probe(colleague, recovery.OUTAGE_RATE, kill_seconds=PATIENCE_SECONDS) as probe:
+    with lab.probe(colleague, RATE_WITHOUT_LIMIT, kill_seconds=PATIENCE_SECONDS) as probe:
         lab.power_off([lab.machine(next(iter(lab.hosts(PLANES))))])
         died = time.monotonic()
         time.sleep(DEAD_SECONDS)
@@ -174,9 +173,10 @@ def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
     setup = (
         "One cluster with local proxies and no VIP, on the machines and the controller of `first-use`. "
-        f"`kubectl get nodes` starts {RATE:g} times a second with the unedited kubeconfig, and once a second while its "
-        "machine is dead. It has CPU priority, as do etcd, the API servers and the proxies. The limit for its longest "
-        f"gap is {PLANNED_SECONDS:g} s in planned operations on three control plane nodes. The limits of "
+        f"`kubectl get nodes` starts with the unedited kubeconfig every {1 / RATE:g} s in planned operations on three "
+        f"control plane nodes, where the limit for its longest gap is {PLANNED_SECONDS:g} s, and otherwise every "
+        f"{1 / RATE_WITHOUT_LIMIT:g} s. It has CPU priority, as do etcd, the API servers and the proxies. "
+        "The limits of "
         f"`recover_quorum` are {recovery.PREVIEW_SECONDS:g} s for the preview, and {recovery.FIRST_WRITE_SECONDS:g} s "
         "until the first write. The long-running client is the official Python client, which loads the kubeconfig "
         "once. It and the DNS name have no limit."

@@ -19,11 +19,11 @@ import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_report import longest_gap
 from bench.priority import PROBER_NICE, prioritizing
-from lab import faults, nodes
+from lab import faults
 from lab.background import repeating
 from lab.errors import LabError
 from lab.podman import containers
-from tests.e2e.kubectl_probe import KILL_SECONDS, RATE, KubectlProbe, kubectl_probing
+from tests.e2e.kubectl_probe import KILL_SECONDS, KubectlProbe, kubectl_probing
 from tests.e2e.observer import API_ERRORS, connect
 from tests.e2e.support import Run, Site
 from tests.faults.first_use.first_use_lab import INVENTORY, KUBECONFIG, FirstUseLab, failure, warnings_problem
@@ -36,10 +36,12 @@ PLANES, NODES = "kube_control_plane", "kube_node"
 # The probes continue for this long after an operation, whose last change may take effect late.
 AFTER_SECONDS = 3.0
 CLIENT_PAUSE, CLIENT_TIMEOUT = 0.25, 2.0
-# kubectl with the user's /etc/hosts, and with the CPU priority that every prober has.
+# A kubectl process costs up to 0.2 s of CPU time, which the operation then lacks. A gap is at least 1/rate.
+RATE, RATE_WITHOUT_LIMIT = 2.0, 0.5
+# kubectl with the user's /etc/hosts, and with the CPU priority that every prober has. It needs no garbage collection.
 PROBED_KUBECTL = """\
 #!/bin/sh
-exec setsid unshare --mount --propagation private sh -c '
+GOGC=off exec setsid unshare --mount --propagation private sh -c '
     mount --bind "$0" /etc/hosts || exit
     {{ echo {nice} >/proc/self/autogroup; }} 2>/dev/null
     exec nice -n -10 "$@"' {hosts} {kubectl} "$@"
@@ -208,11 +210,9 @@ class QuickStartLab(FirstUseLab):
         return kubectl_probing(script, kubeconfig, rate=rate, write=write, kill_seconds=kill_seconds)
 
     @contextmanager
-    def probed(
-        self, limit: float | None = None, *, rate: float = RATE, kubeconfig: Path | None = None
-    ) -> Iterator[KubectlProbe]:
+    def probed(self, limit: float | None = None, kubeconfig: Path | None = None) -> Iterator[KubectlProbe]:
         """Record the longest gap that new kubectl processes see during the block."""
-        nodes.set_cpu_weight()
+        rate = RATE if limit or kubeconfig else RATE_WITHOUT_LIMIT
         with prioritizing(self.site.settings), self.probe(kubeconfig or self.kubeconfig, rate) as probe:
             yield probe
             time.sleep(AFTER_SECONDS)

@@ -31,8 +31,7 @@ RESTORE = (DOCS / "disaster-recovery.md", "Restore all control planes")
 PREVIEW_SECONDS, FIRST_WRITE_SECONDS = 20.0, 45.0
 # The time between a loss and the operator's first command.
 REACTION_SECONDS = 10.0
-# An outage is long, and more kubectl processes would only slow down the recovery.
-OUTAGE_RATE = 1.0
+WRITE_RATE = 1.0
 PLAYBOOK_COMMAND = re.compile(r"ansible-playbook quorum\.kubeadm\.\w+ .*")
 CONFIRMED_COMMAND = re.compile(r"ansible-playbook .* -e confirm=.*")
 CONFIRMATION = re.compile(r"-e confirm=[\w,-]*\w")
@@ -68,7 +67,7 @@ def expect_move(lab: QuickStartLab, output: str, dead: Sequence[str]) -> None:
 
 def lose_current_host(lab: QuickStartLab) -> None:
     dead = lab.once("dead", lab.current_host)
-    with lab.probed(rate=OUTAGE_RATE):
+    with lab.probed():
         lab.power_off([lab.machine(dead)])
         time.sleep(REACTION_SECONDS)
         output = lab.run(playbook("status")).text
@@ -94,13 +93,13 @@ def recover_quorum(lab: QuickStartLab) -> None:
     lab.note(f"{' and '.join(lost)} are lost, and the kubeconfig points to {lab.current_host()}")
     preview = page_commands.substitute(commands(RECOVER)[0], {"cp2,cp3": ",".join(lost)})
     content = yaml.safe_load(lab.kubeconfig.read_text(encoding="utf-8")) | {"current-context": lab.context_of(survivor)}
-    with tempfile.TemporaryDirectory() as folder, lab.probed(rate=OUTAGE_RATE) as reads:
+    with tempfile.TemporaryDirectory() as folder, lab.probed() as reads:
         direct = Path(folder, "kubeconfig")
         direct.write_text(yaml.safe_dump(content), encoding="utf-8")
         lab.power_off([lab.machine(host) for host in lost])
         time.sleep(REACTION_SECONDS)
         output = lab.run(preview, PREVIEW_SECONDS).text
-        with lab.probe(direct, OUTAGE_RATE, write=True) as writes:
+        with lab.probe(direct, WRITE_RATE, write=True) as writes:
             recovery = lab.run(printed(CONFIRMED_COMMAND, output)).text
     (lab.controller.root / PRINTED).write_text(json.dumps(printed_commands(recovery)), encoding="utf-8")
     firsts = (
@@ -172,7 +171,7 @@ def restore_cluster(lab: QuickStartLab) -> None:
     fresh = {lab.machine(host) for host in lab.hosts(PLANES)}
     old = [name for name, one in containers(lab.site.settings).items() if one.node.role == "cp" and name not in fresh]
     command = commands(RESTORE)[0]
-    with lab.probed(rate=OUTAGE_RATE):
+    with lab.probed():
         lab.power_off(old)
         output = lab.run(f"{command} {printed(CONFIRMATION, lab.shell(command, check=False).text)}").text
     require("verify: passed" in output, "restore_cluster has not ended with a passed verify")
