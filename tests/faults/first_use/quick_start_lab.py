@@ -11,6 +11,7 @@ import shlex
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
@@ -46,6 +47,7 @@ GOGC=off exec setsid unshare --mount --propagation private sh -c '
     {{ echo {nice} >/proc/self/autogroup; }} 2>/dev/null
     exec nice -n -10 "$@"' {hosts} {kubectl} "$@"
 """
+NO_LEASE = re.compile(r"^\[WARNING\]: Until the API responds, the lock is only valid on this controller", re.MULTILINE)
 Kept = TypeVar("Kept")
 
 
@@ -113,14 +115,15 @@ class QuickStartLab(FirstUseLab):
         if limit is not None:
             self.expect(seconds <= limit, f"{self.notes[-1]}, but the limit is {limit:g} s")
 
-    def run(self, command: str, limit: float | None = None) -> Run:
-        """Run and time a playbook that must succeed."""
+    def run(self, command: str, limit: float | None = None, *, is_outage: bool = False) -> Run:
+        """Run and time a playbook that must succeed. In an outage, it may warn that it has no Lease."""
         began = time.monotonic()
         ended = self.shell(command, check=False)
         require(not ended.status, failure(command, ended))
         name = re.sub(r".*?quorum\.kubeadm\.(\w+).*", r"\1", command)
         self.measured(f"`{name}`", time.monotonic() - began, limit)
-        self.expect(not warnings_problem(ended), warnings_problem(ended))
+        warnings = warnings_problem(replace(ended, text=NO_LEASE.sub("", ended.text)) if is_outage else ended)
+        self.expect(not warnings, warnings)
         return ended
 
     def _read(self, name: str) -> dict[str, Any]:

@@ -98,9 +98,9 @@ def recover_quorum(lab: QuickStartLab) -> None:
         direct.write_text(yaml.safe_dump(content), encoding="utf-8")
         lab.power_off([lab.machine(host) for host in lost])
         time.sleep(REACTION_SECONDS)
-        output = lab.run(preview, PREVIEW_SECONDS).text
+        output = lab.run(preview, PREVIEW_SECONDS, is_outage=True).text
         with lab.probe(direct, WRITE_RATE, write=True) as writes:
-            recovery = lab.run(printed(CONFIRMED_COMMAND, output)).text
+            recovery = lab.run(printed(CONFIRMED_COMMAND, output), is_outage=True).text
     (lab.controller.root / PRINTED).write_text(json.dumps(printed_commands(recovery)), encoding="utf-8")
     firsts = (
         (f"the first write on {survivor}", writes, FIRST_WRITE_SECONDS),
@@ -173,7 +173,8 @@ def restore_cluster(lab: QuickStartLab) -> None:
     command = commands(RESTORE)[0]
     with lab.probed():
         lab.power_off(old)
-        output = lab.run(f"{command} {printed(CONFIRMATION, lab.shell(command, check=False).text)}").text
+        confirmation = printed(CONFIRMATION, lab.shell(command, check=False).text)
+        output = lab.run(f"{command} {confirmation}", is_outage=True).text
     require("verify: passed" in output, "restore_cluster has not ended with a passed verify")
     lab.check_cluster()
     found = lab.kubectl("get", "configmaps", "-o", "name")

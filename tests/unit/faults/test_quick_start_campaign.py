@@ -13,6 +13,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.summary import NEXT
 from lab.errors import LabError
+from tests.e2e.support import Run
 from tests.faults.first_use import quick_start_campaign as campaign
 from tests.faults.first_use import quick_start_recovery as recovery
 from tests.faults.first_use.first_use_runbooks import commands
@@ -89,3 +90,19 @@ def test_only_an_unfinished_step_keeps_its_choices(lab: QuickStartLab) -> None:
     lab.step(lambda _own: attempt("cp2", succeeds=True))
     lab.step(lambda _own: attempt("cp3", succeeds=True))
     assert chosen == ["cp1", "cp1", "cp3"]
+
+
+@pytest.mark.parametrize(
+    ("warning", "is_outage", "is_problem"),
+    [
+        ("Until the API responds, the lock is only valid on this controller. No API endpoint answered.", True, False),
+        ("Until the API responds, the lock is only valid on this controller. No API endpoint answered.", False, True),
+        ("No match", True, True),
+    ],
+)
+def test_only_an_outage_excuses_the_missing_lease(
+    lab: QuickStartLab, monkeypatch: pytest.MonkeyPatch, warning: str, *, is_outage: bool, is_problem: bool
+) -> None:
+    monkeypatch.setattr(lab, "shell", Mock(return_value=Run(0, f"[WARNING]: {warning}\n", {}, {})))
+    lab.run(playbook("recover_quorum"), is_outage=is_outage)
+    assert bool(lab.problems) == is_problem
