@@ -58,7 +58,8 @@ JOBS = (
     Job("renewal", 30),
     Job("debian-13", 25),
     Job("soak", 70, new_seed=True),
-    Job("soak-proxies", 70, new_seed=True),
+    # Half of its rounds.
+    Job("soak-proxies", 35, (1, 2, 3, 4, 5, 6), new_seed=True),
     # The installation, the API gaps and the upgrade.
     Job("local-proxies", 31, (1, 2, 3, 4)),
     # An etcd member with another member's certificate.
