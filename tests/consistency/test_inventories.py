@@ -250,7 +250,8 @@ def test_colocated_haproxy_and_keepalived(tmp_path: Path) -> None:
     for name, address in addresses.items():
         haproxy, keepalived = (written[name, file] for file in files)
         assert re.findall(r"bind (\S+)", haproxy) == ["127.0.0.1:8405", "*:8443"]
-        assert re.findall(r"^ +server (\S+) (\S+)$", haproxy, re.MULTILINE) == [
+        # The checks and the fallback each list every server.
+        assert re.findall(r"^ +server (\S+) (\S+)$", haproxy, re.MULTILINE) == 2 * [
             (other, f"{at}:6443") for other, at in addresses.items()
         ]
         assert re.findall(r"^ +server (\S+) (\S+) track kube_api_checks/\1$", haproxy, re.MULTILINE) == [

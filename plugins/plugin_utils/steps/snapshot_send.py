@@ -43,7 +43,6 @@ class Step(PlanAction):
         try:
             with nullcontext() if compress else without_compression(self._connection):
                 sent = self._transfer_file(options["src"], f"{folder.rstrip('/')}/snapshot.db")
-            self._fixup_perms2((folder, sent), execute=False)
             arguments = {"src": sent, "dest": options["dest"], "mode": "0600"}
             return self._execute_module(
                 module_name="ansible.legacy.copy", module_args=arguments, task_vars=dict(task_vars)
