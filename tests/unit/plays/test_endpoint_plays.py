@@ -85,7 +85,7 @@ def test_the_guard_stays_until_every_node_uses_its_proxy(tmp_path: Path) -> None
     assert steps == expected, plays.output[-3000:]
     assert {call.arguments.get("server") for call in plays.of("endpoint_step", "w1")} == {None, "127.0.0.1:7445"}
     assert ["haproxy"] in [call.arguments["names"] for call in plays.of("host_packages", "w1")]
-    assert "frontend kube_api_local\n    bind 127.0.0.1:7445\n    default" in haproxy_config(plays, "w1")
+    assert "frontend kube_api_local\n    bind 127.0.0.1:7445\n    use_backend" in haproxy_config(plays, "w1")
     assert "kube_api_local" not in haproxy_config(plays, "lb1")
 
 
