@@ -18,6 +18,8 @@ from tests.unit.preflight_world import PLANES
 from tests.unit.upgrade_world import NEW
 
 TURN = Counter(control_plane_info=4, etcd_gate=2, kube_drain=2, host_config=2, static_pods=2, kubeadm=1, node_settled=1)
+# This one runs on the controller, and connects to no host.
+TURN += Counter(kubeconfig=1)
 # The first control plane also uploads kubeadm's configuration.
 TURNS = {"cp2": TURN + Counter(kubeadm=1), "cp3": TURN, "cp1": TURN}
 # For the plan and the closing verify.
