@@ -5,8 +5,11 @@
 
 from __future__ import annotations
 
+import ctypes
 import json
 import shlex
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -102,3 +105,20 @@ def network_namespace(settings: Settings, node: str) -> Path:
     """The file of a running node's network namespace."""
     pid = output(["podman", "inspect", "--format", "{{.State.Pid}}", settings.container(node)])
     return Path(f"/proc/{pid}/ns/net")
+
+
+@contextmanager
+def network_of(settings: Settings, node: str) -> Iterator[None]:
+    """Move the calling thread into a node's network namespace for the duration of the block."""
+    with open("/proc/thread-self/ns/net", "rb") as own, network_namespace(settings, node).open("rb") as other:
+        _enter(other.fileno())
+        try:
+            yield
+        finally:
+            _enter(own.fileno())
+
+
+def _enter(namespace: int) -> None:
+    # Python 3.11 has no os.setns.
+    if ctypes.CDLL(None, use_errno=True).setns(namespace, 0):
+        raise OSError(ctypes.get_errno(), "setns failed")

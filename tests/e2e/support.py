@@ -115,6 +115,8 @@ class Site:
     ) -> None:
         self.cluster = BenchCluster(settings, list(names), "e2e")
         self.version = version
+        # Whether every run gets the version on its command line.
+        self.passes_version = True
         self.settings = settings
         self.work = work
         # The control plane that provides admin.conf and runs kubectl. It must be up.
@@ -131,6 +133,11 @@ class Site:
     @property
     def inventory(self) -> Path:
         return self.cluster.work / "inventory"
+
+    @property
+    def haproxy_nodes(self) -> list[str]:
+        """The nodes whose HAProxy is in front of the API servers."""
+        return self.cluster.groups.get("lb", [])
 
     def provision(self, names: Sequence[str] = ()) -> None:
         """Prepare these nodes, or all, for the public source, and write the inventory. Does nothing for a bundle.
@@ -168,7 +175,7 @@ class Site:
             if self.programs:
                 env["PATH"] = f"{self.programs}:{env['PATH']}"
             argv = [str(PLAYBOOK), playbook, "-i", str(inventory or self.inventory)]
-            argv += ["-e", f"kube_version={self.version}"] if self.version else []
+            argv += ["-e", f"kube_version={self.version}"] if self.version and self.passes_version else []
             argv += ["-e", json.dumps(self.variables)] if self.variables else []
             argv += arguments
             # The old name reaches only verify, so a test can still pass output_file to diff.

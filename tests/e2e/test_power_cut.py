@@ -13,7 +13,8 @@ from collections.abc import Callable
 
 from lab import faults
 from lab.errors import LabError
-from tests.e2e.support import Site
+from tests.e2e.quick_start_site import PROXY, WORKER, QuickStartSite
+from tests.e2e.upgrading import ALL_UP, backends
 
 FIRST, OTHERS = "cp1", ["cp2", "cp3"]
 DATA, DISK = "/var/lib/etcd/member", "/var/lib/etcd/member.disk"
@@ -22,7 +23,7 @@ VERIFY = ("playbooks/verify.yml", "-e", "verify_probe_pods=false")
 MARKER = "before-the-power-cut"
 
 
-def shell(site: Site, node: str, script: str) -> str:
+def shell(site: QuickStartSite, node: str, script: str) -> str:
     """Return the script's output, even if it fails."""
     return site.on(node, "sh", "-c", f"({script}) 2>/dev/null || true").strip()
 
@@ -34,28 +35,28 @@ def wait_for(what: str, condition: Callable[[], object], seconds: float = 300) -
         time.sleep(1)
 
 
-def power_on(site: Site, names: list[str]) -> None:
+def power_on(site: QuickStartSite, names: list[str]) -> None:
     faults.start(site.settings, names)
     site.provision(names)
 
 
-def marker_is_served(site: Site) -> bool:
+def marker_is_served(site: QuickStartSite) -> bool:
     try:
-        with site.api(retries=0) as api:
+        with site.api(server=PROXY, retries=0) as api, site.behind_proxy():
             api.core.read_namespaced_config_map(MARKER, "default", _request_timeout=5.0)
     except LabError:
         return False
     return True
 
 
-def assert_etcd_refuses(site: Site) -> None:
+def assert_etcd_refuses(site: QuickStartSite) -> None:
     """Wait for etcd's next start on cp1, which either exits or creates a write-ahead log."""
     outcome = f"ls {DATA}/wal; grep -l 'cannot fetch cluster info from peer urls' {LOGS}"
     wait_for("etcd to start on cp1", lambda: shell(site, FIRST, outcome))
     assert shell(site, FIRST, f"ls {DATA}/wal") == "", "cp1 has bootstrapped a new cluster"
 
 
-def test_every_member_was_guarded_without_a_restart(site: Site) -> None:
+def test_every_member_was_guarded_without_a_restart(site: QuickStartSite) -> None:
     for node in (FIRST, *OTHERS):
         manifest = site.on(node, "cat", "/etc/kubernetes/manifests/etcd.yaml")
         assert f"- --initial-cluster={node}=" in manifest
@@ -65,7 +66,7 @@ def test_every_member_was_guarded_without_a_restart(site: Site) -> None:
     assert "--initial-cluster-state" not in site.on(FIRST, "pgrep", "-ax", "etcd")
 
 
-def test_etcd_refuses_to_restart_without_its_data(site: Site) -> None:
+def test_etcd_refuses_to_restart_without_its_data(site: QuickStartSite) -> None:
     """The kubelet keeps running, so this shows that it has taken the new flags from the manifest."""
     with site.api() as api:
         api.core.create_namespaced_config_map("default", {"metadata": {"name": MARKER}})
@@ -75,7 +76,7 @@ def test_etcd_refuses_to_restart_without_its_data(site: Site) -> None:
     assert_etcd_refuses(site)
 
 
-def test_the_first_control_plane_serves_nothing_when_it_boots_alone(site: Site) -> None:
+def test_the_first_control_plane_serves_nothing_when_it_boots_alone(site: QuickStartSite) -> None:
     site.on(FIRST, "sh", "-c", f"systemctl stop kubelet; rm -rf {DATA} {LOGS}")
     faults.kill(site.settings, [FIRST])
     power_on(site, [FIRST])
@@ -84,12 +85,12 @@ def test_the_first_control_plane_serves_nothing_when_it_boots_alone(site: Site) 
         assert not api.is_ready()
 
 
-def test_the_others_return_with_the_data_and_verify_names_the_member(site: Site) -> None:
+def test_the_others_return_with_the_data_and_verify_names_the_member(site: QuickStartSite) -> None:
     power_on(site, OTHERS)
     wait_for("the API", lambda: marker_is_served(site))
     # HAProxy balances connections, so open more of them than it has backends.
     for _connection in range(9):
-        with site.api() as api:
+        with site.api(server=PROXY) as api, site.behind_proxy():
             api.core.read_namespaced_config_map(MARKER, "default")
     run = site.play(*VERIFY, "-e", "verify_timeout=1")
     assert run.status != 0
@@ -98,15 +99,14 @@ def test_the_others_return_with_the_data_and_verify_names_the_member(site: Site)
     assert f"replace_node -i {site.inventory} -e nodes=cp1" in row["next_step"]
 
 
-def test_the_member_returns_with_its_disk(site: Site) -> None:
+def test_the_member_returns_with_its_disk(site: QuickStartSite) -> None:
     site.on(FIRST, "systemctl", "stop", "kubelet")
     wait_for("etcd to exit", lambda: not shell(site, FIRST, "pgrep -x etcd"))
     site.on(FIRST, "sh", "-c", f"rm -rf {DATA} && mv -T {DISK} {DATA}")
     # A reboot, as the documentation says. It also ends the kubelet's back-off.
     faults.kill(site.settings, [FIRST])
     power_on(site, [FIRST])
-    backends = "echo 'show stat' | socat - UNIX-CONNECT:/run/haproxy/admin.sock | grep -c '^kube_api,cp.*,UP,'"
-    wait_for("three API servers", lambda: shell(site, "lb1", backends) == "3")
+    wait_for("three API servers", lambda: backends(site, WORKER) == ALL_UP)
     with site.api() as api:
         api.core.delete_namespaced_config_map(MARKER, "default")
     run = site.play("playbooks/verify.yml")

@@ -1,20 +1,23 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`site` on fresh machines, and repeated runs. The tests depend on their order."""
+"""`init` and `site` on fresh machines, a new worker, and repeated runs. The tests depend on their order."""
 
 from __future__ import annotations
 
 import json
 import re
 import stat
+from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 
-from lab import delivered, publications
+from lab import delivered, publications, quick_start
 from tests.e2e.holds import hold_problems
-from tests.e2e.support import PRIVATE, TOKEN, ProcessWatch, Run, Site, secrets_in
+from tests.e2e.quick_start_site import BACKUP, PLANES, RENEWAL, WORKER, QuickStartSite
+from tests.e2e.support import PRIVATE, TOKEN, ProcessWatch, Run, secrets_in
 
 TEMPORARY = "/tmp /var/tmp ~/.ansible /home/*/.ansible /run"
 LEFT_OVER = f"grep -rlE '{{pattern}}' {TEMPORARY} --exclude-dir=secrets --exclude-dir=k8s.io || true"
@@ -42,7 +45,7 @@ def reordered(*names: str) -> Any:
     return change
 
 
-def cluster_uid(site: Site) -> str:
+def cluster_uid(site: QuickStartSite) -> str:
     with site.api() as api:
         return str(api.core.read_namespace("kube-system").metadata.uid)
 
@@ -57,83 +60,127 @@ def assert_within(run: Run, budget: dict[str, int]) -> None:
     assert not over, f"remote calls over the budget {budget}: {over}"
 
 
-@pytest.fixture(scope="session")
-def first(site: Site) -> tuple[Run, ProcessWatch]:
-    """The first run, at maximum verbosity and without w2."""
+def watched_site(
+    site: QuickStartSite, log: str, *arguments: str, inventory: Path | None = None
+) -> tuple[Run, ProcessWatch]:
+    """Run `site` at maximum verbosity, and search all processes for secrets meanwhile."""
     with ProcessWatch(site.password) as watch:
-        run = site.play("site.yml", "-vvvv", inventory=site.edit(without("w2")))
-    (site.work / "first.log").write_text(run.text, encoding="utf-8")
+        run = site.play("site.yml", "-vvvv", *arguments, inventory=inventory)
+    (site.work / log).write_text(run.text, encoding="utf-8")
     return run, watch
 
 
-def test_check_mode_ends_after_the_plan_on_fresh_machines(site: Site) -> None:
+@pytest.fixture(scope="session")
+def first(site: QuickStartSite) -> tuple[Run, ProcessWatch]:
+    """The first run, on the inventory as init wrote it."""
+    return watched_site(site, "first.log")
+
+
+@pytest.fixture(scope="session")
+def processes_before_the_join(site: QuickStartSite, first: tuple[Run, ProcessWatch]) -> dict[str, Any]:
+    return site.cluster.processes()
+
+
+@pytest.fixture(scope="session")
+def joined(site: QuickStartSite, processes_before_the_join: dict[str, Any]) -> tuple[Run, ProcessWatch]:
+    """The run that joins the worker. It is limited to the worker, and lists the control planes in another order."""
+    site.add_worker()
+    return watched_site(site, "joined.log", "--limit", WORKER, inventory=site.edit(reordered("cp3", "cp2", "cp1")))
+
+
+def test_init_chooses_local_proxies_and_writes_no_password(site: QuickStartSite) -> None:
+    written = (site.inventory / "group_vars" / "all.yml").read_text(encoding="utf-8")
+    chosen = yaml.safe_load(written)
+    overrides = json.loads((site.inventory / quick_start.OVERRIDES).read_text(encoding="utf-8"))["all"]["vars"]
+    assert chosen["kube_local_proxy"] is True
+    assert "kube_vip" not in chosen | overrides
+    assert not chosen.keys() & overrides.keys()
+    assert site.password not in written + site.init_output + (site.inventory / "hosts.yml").read_text(encoding="utf-8")
+
+
+def test_check_mode_ends_after_the_plan_on_fresh_machines(site: QuickStartSite) -> None:
     run = site.play("site.yml", "--check")
     assert run.status == 0, run.end()
     assert "cp1 starts a new cluster" in run.text
     assert run.changed() == {}
 
 
-def test_fresh_machines_become_a_verified_cluster(site: Site, first: tuple[Run, ProcessWatch]) -> None:
+def test_fresh_machines_become_a_verified_cluster(site: QuickStartSite, first: tuple[Run, ProcessWatch]) -> None:
     run, _watch = first
     assert run.status == 0, run.end()
     assert run.verify["ok"] is True
     assert run.verify["counts"]["fail"] == 0
     with site.api() as api:
         nodes = api.nodes()
-        assert sorted(nodes) == api.ready_nodes() == ["cp1", "cp2", "cp3", "w1"]
-    zones = {name: node.metadata.labels["topology.kubernetes.io/zone"] for name, node in nodes.items()}
-    assert zones["cp1"] != zones["cp2"]
+        assert sorted(nodes) == api.ready_nodes() == list(PLANES)
+    assert [name for name, node in nodes.items() if node.spec.taints] == []
     assert_within(run, BUDGET)
     mode = site.cluster.kubeconfig.stat().st_mode
     assert stat.S_IMODE(mode) == 0o600
 
 
+def test_a_limited_run_joins_a_worker_and_contacts_at_most_one_control_plane(
+    site: QuickStartSite, processes_before_the_join: dict[str, Any], joined: tuple[Run, ProcessWatch]
+) -> None:
+    run, _watch = joined
+    assert run.status == 0, run.end()
+    others = set(run.calls()) - {WORKER}
+    assert len(others) <= 1, run.calls()
+    assert others <= set(PLANES)
+    assert_within(run, BUDGET)
+    after = site.cluster.processes()
+    assert {name: after[name] for name in PLANES} == {name: processes_before_the_join[name] for name in PLANES}
+
+
 def test_the_sudo_user_installed_packages_that_an_os_update_leaves_alone(
-    site: Site, first: tuple[Run, ProcessWatch]
+    site: QuickStartSite, first: tuple[Run, ProcessWatch]
 ) -> None:
     run, _watch = first
     assert set(re.findall(r"SSH CONNECTION FOR USER: (\S+)", run.text)) == {delivered.USER}
     sudo = f"runuser -u {delivered.USER} -- sudo --non-interactive --reset-timestamp true 2>&1 || true"
     assert "a password is required" in site.on("cp1", "sh", "-c", sudo)
-    assert hold_problems(site, ("cp1", "cp2", "cp3", "w1"), site.version) == []
+    assert hold_problems(site, version=site.version) == []
 
 
-def test_no_secret_is_in_the_log_or_in_a_process(site: Site, first: tuple[Run, ProcessWatch]) -> None:
-    run, watch = first
-    assert watch.scans > 100
-    assert watch.seen == set()
-    assert not TOKEN.findall(run.text)
-    assert not PRIVATE.findall(run.text)
-    assert site.password not in run.text
+def test_no_secret_is_in_the_log_or_in_a_process(
+    site: QuickStartSite, first: tuple[Run, ProcessWatch], joined: tuple[Run, ProcessWatch]
+) -> None:
+    text = "".join(run.text for run, _watch in (first, joined))
+    watches = [watch for _run, watch in (first, joined)]
+    assert sum(watch.scans for watch in watches) > 100
+    assert [watch.seen for watch in watches] == [set(), set()]
+    assert not TOKEN.findall(text)
+    assert not PRIVATE.findall(text)
+    assert site.password not in text
     encryption = json.loads(site.on("cp1", "cat", "/etc/kubernetes/encryption/config.yaml"))
     secret = encryption["resources"][0]["providers"][0]["secretbox"]["keys"][0]["secret"]
     assert len(secret) > 20
-    assert secret not in run.text
+    assert secret not in text
     # Any other string of 64 hex digits must be a known checksum.
     manifests = f"{delivered.DOWNLOADS}/*/manifest.json"
     public = site.on("cp1", "sh", "-c", f"cat {manifests} /var/lib/quorum-kubeadm/receipts/*.json")
     public += " ".join(publications.all_checksums(publications.build_mirror(site.settings, *site.releases)).values())
-    for node in ("cp2", "cp3", "w1", "lb1", "lb2"):
+    for node in ("cp2", "cp3", WORKER):
         public += site.on(node, "sh", "-c", "cat /var/lib/quorum-kubeadm/receipts/*.json")
-    unknown = [found for found in secrets_in(run.text) if found not in public]
+    unknown = [found for found in secrets_in(text) if found not in public]
     assert not unknown, f"{len(unknown)} strings that may be certificate keys"
 
 
-@pytest.mark.parametrize("node", ["cp1", "cp2", "cp3", "w1", "lb1"])
-def test_no_secret_is_left_in_a_temporary_file(site: Site, node: str) -> None:
+@pytest.mark.parametrize("node", [*PLANES, WORKER])
+def test_no_secret_is_left_in_a_temporary_file(site: QuickStartSite, node: str) -> None:
     pattern = r"PRIVATE KEY|\b[a-z0-9]{6}\.[a-z0-9]{16}\b|LS0tLS1CRUdJTiB(FQyB|SU0Eg)?UFJJV"
     assert site.on(node, "sh", "-c", LEFT_OVER.format(pattern=f"{pattern}|{site.password}")).split() == []
     assert "/etc/kubernetes/quorum-kubeadm.json" not in site.on(node, "sh", "-c", "ls -d /etc/kubernetes/* || true")
 
 
-def test_tokens_and_uploaded_certificates_are_gone(site: Site) -> None:
+def test_tokens_and_uploaded_certificates_are_gone(site: QuickStartSite) -> None:
     with site.api() as api:
         names = " ".join(secret.metadata.name for secret in api.core.list_namespaced_secret("kube-system").items)
     assert "bootstrap-token" not in names
     assert "kubeadm-certs" not in names
 
 
-def test_the_defaults_are_secure(site: Site) -> None:
+def test_the_defaults_are_secure(site: QuickStartSite) -> None:
     """Audit logging, disabled profiling, encryption at rest and file modes are each checked by their effect."""
     assert int(site.on("cp1", "sh", "-c", "stat -c %s /var/log/kubernetes/audit/audit.log")) > 0
     with site.api() as api:
@@ -156,17 +203,22 @@ def test_the_defaults_are_secure(site: Site) -> None:
         )
 
 
-def test_the_second_run_changes_and_restarts_nothing(site: Site) -> None:
+def test_backups_and_certificate_renewal_are_scheduled(site: QuickStartSite) -> None:
+    for node in PLANES:
+        assert site.on(node, "systemctl", "is-active", f"{BACKUP}.timer", f"{RENEWAL}.timer").split() == ["active"] * 2
+
+
+def test_the_second_run_changes_and_restarts_nothing(site: QuickStartSite) -> None:
     before = site.cluster.processes()
-    run = site.play("site.yml", inventory=site.edit(without("w2")), callback="quorum.kubeadm.progress")
+    run = site.play("site.yml", callback="quorum.kubeadm.progress")
     assert run.status == 0, run.end()
     assert run.changed() == {}
-    # The table of the call_budget callback follows the summary. The plan would need one more line for w2.
-    shown, summary, _budget = run.text.partition("Finished: 6 hosts; no changes")
+    # The table of the call_budget callback follows the summary.
+    shown, summary, _budget = run.text.partition("Finished: 4 hosts; no changes")
     assert summary, run.end()
     assert "verify: passed" in shown
     report, _reach, closing_message = shown.partition("Reach the cluster")
-    assert len(report.splitlines()) + 1 <= 40, shown
+    assert len(report.splitlines()) <= 39, shown
     assert "get nodes" in closing_message
     assert len(closing_message.strip().splitlines()) <= 3, closing_message  # the third is the summary's time
     assert run.verify["ok"] is True
@@ -174,10 +226,10 @@ def test_the_second_run_changes_and_restarts_nothing(site: Site) -> None:
     assert site.cluster.processes() == before
 
 
-def test_reordering_or_omitting_hosts_never_starts_a_second_cluster(site: Site) -> None:
+def test_reordering_or_omitting_hosts_never_starts_a_second_cluster(site: QuickStartSite) -> None:
     uid = cluster_uid(site)
     shortened = ("-e", "verify_probe_pods=false", "-e", "verify_timeout=5")
-    run = site.play("site.yml", "--check", *shortened, inventory=site.edit(reordered("cp3", "cp2"), without("w2")))
+    run = site.play("site.yml", "--check", *shortened, inventory=site.edit(reordered("cp3", "cp2"), without("cp1")))
     assert "starts the cluster" not in run.text, run.end()
     assert "joins as a control plane" not in run.text, run.end()
     extra = [row for row in run.verify["rows"] if row["status"] != "ok"]
@@ -185,26 +237,22 @@ def test_reordering_or_omitting_hosts_never_starts_a_second_cluster(site: Site) 
     assert cluster_uid(site) == uid
 
 
-def test_a_limited_run_joins_a_worker_and_contacts_at_most_one_control_plane(site: Site) -> None:
-    before = site.cluster.processes()
-    run = site.play("site.yml", "--limit", "w2", inventory=site.edit(reordered("cp3", "cp2", "cp1")))
-    assert run.status == 0, run.end()
-    others = set(run.calls()) - {"w2"}
-    assert len(others) <= 1, run.calls()
-    assert all(name.startswith("cp") for name in others)
-    after = site.cluster.processes()
-    assert {name: after[name] for name in after if name != "w2"} == {
-        name: before[name] for name in before if name != "w2"
-    }
-    assert hold_problems(site, version=site.version) == []
-
-
-def test_verify_sees_the_whole_cluster(site: Site) -> None:
+def test_verify_sees_the_whole_cluster(site: QuickStartSite) -> None:
     run = site.play("playbooks/verify.yml", "-e", "output=json")
     assert run.status == 0, run.end()
     assert '{"verify":' in run.text
     found = {row["check"]: row["status"] for row in run.verify["rows"]}
     with site.api() as api:
-        assert api.ready_nodes() == ["cp1", "cp2", "cp3", "w1", "w2"]
-    for check in ("nodes", "etcd", "vip", "api", "dns", "pod network", "service", "large packets", "scheduling"):
+        assert api.ready_nodes() == [*PLANES, WORKER]
+    for check in (
+        "nodes",
+        "etcd",
+        "local proxy",
+        "api",
+        "dns",
+        "pod network",
+        "service",
+        "large packets",
+        "scheduling",
+    ):
         assert found[check] == "ok", run.verify

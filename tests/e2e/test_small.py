@@ -1,13 +1,14 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Three machines with every role, from an INI inventory with a host range. They must run ordinary workloads.
+"""Three machines with every role and a VIP, from an INI inventory with a host range. They must run ordinary workloads.
 
 Run it by hand with `python3 -m tests.run --only e2e:small`.
 """
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -17,6 +18,7 @@ from lab import nodes, sshkey
 from lab.releases import release
 from lab.settings import CHECKOUT
 from tests.e2e.support import Site, own_lab
+from tests.e2e.upgrading import ALL_UP, NO_PROBE_PODS, backends
 from tests.e2e.workload import NAME, Workload, manifests
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE, SMALL_LAB
 
@@ -66,6 +68,7 @@ def test_three_fresh_machines_become_a_verified_cluster(small: Site, hosts: Path
     run = small.play("site.yml", inventory=hosts)
     assert run.status == 0, run.end()
     assert run.verify["ok"] is True
+    assert [row["status"] for row in run.verify["rows"] if row["check"] == "vip"] == ["ok"]
     assert (small.work / ".kube" / "config").exists()
 
 
@@ -110,4 +113,23 @@ def test_the_small_cluster_is_upgraded(small: Site, hosts: Path) -> None:
     assert [node.status.node_info.kubelet_version for node in found] == [f"v{KUBE_VERSION}"] * len(MACHINES)
     assert not any(node.spec.unschedulable for node in found)
     assert Workload(small).reach()
+    (record,) = (small.work / ".upgrades").glob("*.json")
+    steps = json.loads(record.read_text(encoding="utf-8"))["steps"]
+    assert {step["node"] for step in steps if step["step"] == "out of HAProxy"} == set(MACHINES)
+    assert [backends(small, name) for name in MACHINES] == [ALL_UP] * len(MACHINES)
     assert small.play("site.yml", inventory=hosts).changed() == {}, "the upgrade was incomplete"
+
+
+def test_an_api_server_that_a_killed_run_left_out_of_haproxy_is_brought_back(small: Site, hosts: Path) -> None:
+    cordon = {"metadata": {"annotations": {"quorum.kubeadm/cordoned": "upgrade"}}, "spec": {"unschedulable": True}}
+    with small.api() as api:
+        api.core.patch_node("cp3", cordon)
+    drain = "echo 'set server kube_api/cp3 state drain' | socat - UNIX-CONNECT:/run/haproxy/admin.sock"
+    for name in MACHINES:
+        small.on(name, "sh", "-c", drain)
+        assert backends(small, name) != ALL_UP
+    before = small.cluster.processes()
+    run = small.play("playbooks/upgrade.yml", *NO_PROBE_PODS, inventory=hosts)
+    assert run.status == 0, run.end()
+    assert [backends(small, name) for name in MACHINES] == [ALL_UP] * len(MACHINES)
+    assert small.cluster.processes() == before

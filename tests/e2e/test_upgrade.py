@@ -6,14 +6,18 @@
 from __future__ import annotations
 
 import json
+from dataclasses import dataclass
 
 import pytest
 
 from lab.probe_control import longest_outage
 from lab.releases import release
 from tests.e2e.holds import KUBEADM_INSTALLED, PACKAGES, STAGED, Holds, hold_problems, holds_during_upgrade
-from tests.e2e.support import Run, Site
+from tests.e2e.kubectl_probe import KubectlProbe
+from tests.e2e.quick_start_site import PLANES, WORKER, QuickStartSite
+from tests.e2e.support import Run
 from tests.e2e.upgrading import (
+    ALL_UP,
     E2E_RATE,
     NO_PROBE_PODS,
     OUTAGE_SECONDS,
@@ -33,7 +37,7 @@ UPGRADE = "playbooks/upgrade.yml"
 
 
 @pytest.fixture(scope="session")
-def workload(site: Site) -> Workload:
+def workload(site: QuickStartSite) -> Workload:
     """Two replicas, a Service and a PDB."""
     # A busy host delays answers. A request to a pod that is gone gets none, and still fails.
     made = Workload(site, request_seconds=OUTAGE_SECONDS, shutdown_seconds=SHUTDOWN_SECONDS)
@@ -41,7 +45,7 @@ def workload(site: Site) -> Workload:
     return made
 
 
-def test_a_budget_that_blocks_is_named_before_anything_changes(site: Site, workload: Workload) -> None:
+def test_a_budget_that_blocks_is_named_before_anything_changes(site: QuickStartSite, workload: Workload) -> None:
     workload.start(IMAGE, budget=2)
     before = site.cluster.processes()
     run = site.play(UPGRADE, "-e", f"kube_version={KUBE_VERSION}")
@@ -54,31 +58,36 @@ def test_a_budget_that_blocks_is_named_before_anything_changes(site: Site, workl
     workload.start(IMAGE)
 
 
-@pytest.fixture(scope="session")
-def midway() -> dict[str, dict[str, Holds]]:
-    """The holds in the middle of the upgrade, by step and node. `upgraded` fills them in."""
-    return {}
+@dataclass(frozen=True)
+class Upgrade:
+    """The run, and what was observed meanwhile. `midway` has the holds by step and node."""
+
+    run: Run
+    seen: Watched
+    witness: Witness
+    kubectl: KubectlProbe
+    midway: dict[str, dict[str, Holds]]
 
 
 @pytest.fixture(scope="session")
-def upgraded(site: Site, workload: Workload, midway: dict[str, dict[str, Holds]]) -> tuple[Run, Watched, Witness]:
+def upgraded(site: QuickStartSite, workload: Workload) -> Upgrade:
     """Run the upgrade while probing the API and the workload."""
     with (
         watched(site, workload, "upgrade", rate=E2E_RATE) as seen,
         witnessed(site, "upgrade") as witness,
-        holds_during_upgrade(site, ("cp1", "cp2", "cp3")) as holds,
+        site.probing_kubectl() as kubectl,
+        holds_during_upgrade(site, PLANES) as holds,
     ):
         told = ("-e", f"upgrade_availability_file={seen.summary}")
         run = site.play(UPGRADE, "-e", f"kube_version={KUBE_VERSION}", *told, *TWO_AT_A_TIME)
-    midway.update(holds)
-    site.version = KUBE_VERSION
-    return run, seen, witness
+    site.pin_version(KUBE_VERSION)
+    return Upgrade(run, seen, witness, kubectl, holds)
 
 
-def test_the_upgraded_cluster_passes_verify(site: Site, upgraded: tuple[Run, Watched, Witness]) -> None:
-    run, _seen, _witness = upgraded
+def test_the_upgraded_cluster_passes_verify(site: QuickStartSite, upgraded: Upgrade) -> None:
+    run = upgraded.run
     assert run.status == 0, run.end()
-    for planned in (f"Upgrade {UPGRADE_FROM} -> ", "3 control planes and 2 workers to upgrade", "2 of 3 API servers"):
+    for planned in (f"Upgrade {UPGRADE_FROM} -> ", "3 control planes and 1 worker to upgrade", "2 of 3 API servers"):
         assert planned in run.text
     # The relinked version has the same etcd, so its members keep running.
     upgrades_etcd = release(UPGRADE_FROM).etcd != release(KUBE_VERSION).etcd
@@ -88,24 +97,22 @@ def test_the_upgraded_cluster_passes_verify(site: Site, upgraded: tuple[Run, Wat
     assert {version for version, _cordoned, _ours in found["nodes"].values()} == {f"v{KUBE_VERSION}"}
     assert not any(cordoned or ours for _version, cordoned, ours in found["nodes"].values())
     assert set(found["left behind"].values()) == {""}
-    assert found["backends"]["lb1"] == found["backends"]["lb2"] == ["cp1,UP", "cp2,UP", "cp3,UP"]
+    assert found["backends"] == dict.fromkeys(site.cluster.names, ALL_UP)
     assert f"kube-proxy=registry.k8s.io/kube-proxy:v{KUBE_VERSION}" in found["addons"]
     assert f"coredns=registry.k8s.io/coredns/coredns:v{release(KUBE_VERSION).coredns}" in found["addons"]
 
 
-def test_the_packages_are_held_wherever_the_upgrade_could_have_stopped(
-    site: Site, upgraded: tuple[Run, Watched, Witness], midway: dict[str, dict[str, Holds]]
-) -> None:
-    problems = {name: holds.problems(UPGRADE_FROM) for name, holds in midway[STAGED].items()}
-    assert problems == {name: [] for name in ("cp1", "cp2", "cp3", "w1", "w2")}
+def test_the_packages_are_held_wherever_the_upgrade_could_have_stopped(site: QuickStartSite, upgraded: Upgrade) -> None:
+    problems = {name: holds.problems(UPGRADE_FROM) for name, holds in upgraded.midway[STAGED].items()}
+    assert problems == {name: [] for name in site.cluster.names}
     versions = dict.fromkeys(PACKAGES, UPGRADE_FROM) | {"kubeadm": KUBE_VERSION}
-    found = {name: (holds.installed, holds.problems()) for name, holds in midway[KUBEADM_INSTALLED].items()}
-    assert found == {name: (versions, []) for name in ("cp1", "cp2", "cp3")}
+    found = {name: (holds.installed, holds.problems()) for name, holds in upgraded.midway[KUBEADM_INSTALLED].items()}
+    assert found == {name: (versions, []) for name in PLANES}
     assert hold_problems(site, version=KUBE_VERSION) == []
 
 
-def test_clients_saw_no_outage(upgraded: tuple[Run, Watched, Witness]) -> None:
-    _run, seen, witness = upgraded
+def test_clients_saw_no_outage(upgraded: Upgrade) -> None:
+    seen, witness = upgraded.seen, upgraded.witness
     assert seen.api["ledger"]["acknowledged"] > 100
     assert seen.shop["asked"] > 500
     assert seen.api["ledger"]["problems"] == []
@@ -116,7 +123,16 @@ def test_clients_saw_no_outage(upgraded: tuple[Run, Watched, Witness]) -> None:
     assert longest_outage(seen.out, witness.times) < OUTAGE_SECONDS
 
 
-def test_the_upgrade_is_recorded(site: Site, upgraded: tuple[Run, Watched, Witness]) -> None:
+def test_kubectl_kept_working_with_the_unedited_kubeconfig(upgraded: Upgrade) -> None:
+    """Each API server restarts, including the one that the kubeconfig pointed to."""
+    kubectl = upgraded.kubectl
+    assert len(kubectl.successes) > 20, kubectl.errors
+    assert kubectl.ended
+    moments = [kubectl.began, *kubectl.successes, kubectl.ended]
+    assert longest_outage(upgraded.seen.out, moments) < OUTAGE_SECONDS, kubectl.errors
+
+
+def test_the_upgrade_is_recorded(site: QuickStartSite, upgraded: Upgrade) -> None:
     records = sorted((site.inventory / ".upgrades").glob("*.json"))
     document = json.loads(records[-1].read_text(encoding="utf-8"))
     assert (document["result"], document["from"], document["to"]) == ("done", [UPGRADE_FROM], KUBE_VERSION)
@@ -124,25 +140,20 @@ def test_the_upgrade_is_recorded(site: Site, upgraded: tuple[Run, Watched, Witne
     assert sorted(finished[:3]) == ["cp1", "cp2", "cp3"]
     # The etcd leader is upgraded last, and another member takes the snapshot.
     assert document["snapshot"].partition(":")[0] in finished[:2]
-    assert sorted(finished[3:]) == ["w1", "w2"]
+    assert finished[3:] == [WORKER]
     steps = {node: [step["step"] for step in document["steps"] if step["node"] == node] for node in finished}
     assert steps["w1"] == ["drained", "kubeadm upgrade", "kubelet, settled", "finished"]
-    assert steps[finished[2]] == ["drained", "gate", "out of HAProxy", "static pods", *steps["w1"][1:]]
+    assert steps[finished[2]] == ["drained", "gate", "static pods", *steps["w1"][1:]]
     assert document["after"]["cp1"]["kube-apiserver"].endswith(f":v{KUBE_VERSION}")
     assert document["availability"]["longest_gap"] >= 0
     assert "## Steps" in records[-1].with_suffix(".md").read_text(encoding="utf-8")
 
 
-def test_a_node_that_a_killed_run_left_out_of_service_is_brought_back(
-    site: Site, upgraded: tuple[Run, Watched, Witness]
-) -> None:
+def test_a_node_that_a_killed_run_left_out_of_service_is_brought_back(site: QuickStartSite, upgraded: Upgrade) -> None:
     before = state(site)
     cordon = {"metadata": {"annotations": {"quorum.kubeadm/cordoned": "upgrade"}}, "spec": {"unschedulable": True}}
     with site.api() as api:
         api.core.patch_node("cp3", cordon)
-    for balancer in ("lb1", "lb2"):
-        words = "echo 'set server kube_api/cp3 state drain' | socat - UNIX-CONNECT:/run/haproxy/admin.sock"
-        site.on(balancer, "sh", "-c", words)
     assert state(site) != before
     processes = site.cluster.processes()
     run = site.play(UPGRADE, *NO_PROBE_PODS)

@@ -16,7 +16,7 @@ from kubernetes.client import ApiException
 
 from tests.e2e.observer import Manifest, Observer
 from tests.e2e.support import Site
-from tests.e2e.upgrading import members, state
+from tests.e2e.upgrading import ALL_UP, members, state
 
 RESTART = ("playbooks/rolling_restart.yml", "-e", "nodes=cp1")
 API = "admissionregistration.k8s.io/v1"
@@ -93,7 +93,7 @@ def assert_refused(site: Site, says: str, *command: str) -> None:
 
 
 def test_rolling_restart_works_under_a_policy_that_denies_jobs(site: Site) -> None:
-    """kubeadm's upgrade preflight creates a Job, and would run when cp1 is cordoned and out of HAProxy."""
+    """kubeadm's upgrade preflight creates a Job, and would run when cp1 is already cordoned and drained."""
     with team_label_required(site, "batch", "jobs", "CREATE", JOB):
         for mode in (("--check",), ()):
             run = site.play(*RESTART, "-e", "verify_probe_pods=false", *mode)
@@ -102,7 +102,7 @@ def test_rolling_restart_works_under_a_policy_that_denies_jobs(site: Site) -> No
     assert run.verify["ok"] is True
     found = state(site)
     assert not any(cordoned or marked for _version, cordoned, marked in found["nodes"].values())
-    assert found["backends"]["lb1"] == ["cp1,UP", "cp2,UP", "cp3,UP"]
+    assert found["backends"] == dict.fromkeys(site.cluster.names, ALL_UP)
 
 
 def test_rolling_restart_is_refused_if_kubeadm_could_not_store_its_configuration(site: Site) -> None:

@@ -29,7 +29,7 @@ SUMMARY_SECONDS = 60.0
 OUTAGE_SECONDS = 10.0
 # A busy host can delay kube-proxy's updates by more than the workload's usual shutdown delay.
 SHUTDOWN_SECONDS = 15
-# Seven nodes share two cores, so only two of them work at a time.
+# The nodes share two cores, so only two of them work at a time.
 GENTLY = ("--forks", "2", "-e", "verify_pods_at_once=1")
 # End-to-end tests look for outages of OUTAGE_SECONDS, so they need neither serial probe pods nor many probes. At this
 # rate the prober sends four requests per second. The campaigns' rate costs a third of a two-core host.
@@ -37,6 +37,7 @@ TWO_AT_A_TIME = GENTLY[:2]
 E2E_RATE = 1.0
 # For a run whose cluster has just passed verify with probe pods.
 NO_PROBE_PODS = ("-e", "verify_probe_pods=false")
+ALL_UP = ["cp1,UP", "cp2,UP", "cp3,UP"]
 
 
 @dataclass
@@ -110,8 +111,6 @@ def state(site: Site) -> dict[str, Any]:
             *api.apps.list_namespaced_daemon_set("kube-system").items,
         ]
     planes = [name for name in site.cluster.names if name.startswith("cp")]
-    balancers = [name for name in site.cluster.names if name.startswith("lb")]
-    show = "echo 'show stat' | socat - UNIX-CONNECT:/run/haproxy/admin.sock | grep '^kube_api,cp' | cut -d, -f2,18"
     return {
         "nodes": {
             name: (
@@ -132,9 +131,15 @@ def state(site: Site) -> dict[str, Any]:
             )
             for name in planes
         },
-        "backends": {name: sorted(site.on(name, "sh", "-c", show).split()) for name in balancers},
+        "backends": {name: backends(site, name) for name in site.haproxy_nodes},
         "addons": sorted(f"{one.metadata.name}={one.spec.template.spec.containers[0].image}" for one in addons),
     }  # fmt: skip
+
+
+def backends(site: Site, node: str) -> list[str]:
+    """Return each API server's state in a node's HAProxy, such as `cp1,UP`."""
+    show = "echo 'show stat' | socat - UNIX-CONNECT:/run/haproxy/admin.sock | grep '^kube_api,cp' | cut -d, -f2,18"
+    return sorted(site.on(node, "sh", "-c", show).split())
 
 
 def members(site: Site, node: str = "") -> dict[str, str]:

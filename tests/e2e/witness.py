@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 
 from lab.background import in_background
 from tests.e2e.observer import API_ERRORS, Observer
-from tests.e2e.support import Site
+from tests.e2e.quick_start_site import PROXY, QuickStartSite
 
 NAMESPACE = "default"
 INTERVAL_SECONDS = 0.5
@@ -42,17 +42,19 @@ class Witness:
 
 
 @contextmanager
-def witnessed(site: Site, name: str) -> Iterator[Witness]:
-    """Write to a new ConfigMap through the VIP until the block exits, then look for every acknowledged write."""
+def witnessed(site: QuickStartSite, name: str) -> Iterator[Witness]:
+    """Write to a new ConfigMap through the worker's proxy until the block exits, then look for lost writes."""
     witness = Witness()
-    with site.api(retries=0) as api:
+    with site.api() as api:
         api.core.create_namespaced_config_map(NAMESPACE, {"metadata": {"name": name}})
+    with site.api(server=PROXY, retries=0) as api:
 
         def probe_until_stopped(stop: threading.Event) -> None:
-            for number in itertools.count():
-                witness.probe(api, name, str(number))
-                if stop.wait(INTERVAL_SECONDS):
-                    return
+            with site.behind_proxy():
+                for number in itertools.count():
+                    witness.probe(api, name, str(number))
+                    if stop.wait(INTERVAL_SECONDS):
+                        return
 
         witness.times.append(time.monotonic())
         with in_background(probe_until_stopped):
