@@ -10,7 +10,6 @@ import csv
 import http.client
 import http.server
 import re
-import socket
 import ssl
 import subprocess
 import threading
@@ -36,6 +35,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.hapro
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.reachability import wait_for_proxy
 from tests.consistency.test_baseline import role_template
 from tests.debian_packages import daemon
+from tests.integration.servers import free_port
 from tests.unit.plugins.module_utils.self_signed import self_signed
 
 ADDRESS, FALLBACK = "127.0.0.1", "kube_api_fallback"
@@ -143,11 +143,6 @@ class Proxy:
     def becomes(self, status: str, *failing: str) -> None:
         self.api.failing = failing
         until(lambda: self.status() == status)
-
-
-def free_port() -> int:
-    with socket.create_server((ADDRESS, 0)) as listener:
-        return int(listener.getsockname()[1])
 
 
 @contextlib.contextmanager
