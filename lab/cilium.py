@@ -31,6 +31,8 @@ NAME = "cilium"
 MODULE = "github.com/cilium/cilium"
 VERSION = RELEASES[NAME].version
 HELM_VERSION = "3.22.2"
+# This compiles much faster, and no packet passes through Go code. The runtime and the BPF loader stay optimized.
+UNOPTIMIZED = ("all=-dwarf=false -N -l", "std=-dwarf=false", "github.com/cilium/ebpf/...=-dwarf=false")
 # A migration from flannel needs a second pod range.
 POOL = "10.245.0.0/16"
 
@@ -87,12 +89,13 @@ def component(version: str = VERSION) -> Component:
     """All Cilium binaries. The operator is the generic one, without cloud provider support."""
     # Cilium expects three fields: the version, the commit, and the commit time.
     stamp = f"'{MODULE}/pkg/version.ciliumVersion={version} unknown 1970-01-01T00:00:00+00:00'"
-    return Component(NAME, version, tags="osusergo,ipam_provider_operator", stamps=(stamp,), rename=PROGRAMS)
+    tags = "osusergo,ipam_provider_operator"
+    return Component(NAME, version, tags=tags, stamps=(stamp,), rename=PROGRAMS, gcflags=UNOPTIMIZED)
 
 
 def helm(cache: Path) -> Path:
     """Build or reuse helm for the controller, and return its directory, `<cache>/helm`."""
-    point(cache / "helm", Component("helm", HELM_VERSION).build(cache))
+    point(cache / "helm", Component("helm", HELM_VERSION, gcflags=UNOPTIMIZED).build(cache))
     return cache / "helm"
 
 
@@ -135,7 +138,7 @@ def _base(cache: Path) -> Layer:
 
 
 def make_cilium_bundle(cache: Path, release: Release, version: str = VERSION) -> Path:
-    """Build or reuse the release's bundle with Cilium's images. The first build takes about half an hour."""
+    """Build or reuse the release's bundle with Cilium's images."""
     built, source = component(version).build(cache), _source(cache, version)
     loopback = components(release)["cni-plugins"].build(cache) / "loopback"
     agent, operator = references(version)

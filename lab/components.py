@@ -41,7 +41,7 @@ ETCD_PACKAGES = tuple(f"go.etcd.io/etcd/{name}/v3" for name in ("server", "etcdc
 # CoreDNS does not compile with containerd's client-go.
 NOT_ALIGNED = ("k8s.io/api", "k8s.io/apimachinery", "k8s.io/client-go")
 # CoreDNS and flannel call the API rarely, and client-go compiles much faster without optimizations.
-UNOPTIMIZED_CLIENT = "k8s.io/...=-dwarf=false -N -l"
+UNOPTIMIZED_CLIENT = ("k8s.io/...=-dwarf=false -N -l",)
 
 
 @dataclass(frozen=True)
@@ -63,7 +63,10 @@ class TrimmedMain:
 
 @dataclass(frozen=True)
 class Component:
-    """Binaries that are built from one go.mod. `rename` maps Go's default output names to the usual names."""
+    """Binaries that are built from one go.mod.
+
+    `rename` maps Go's default output names to the usual names. Of the `gcflags` that match a package, the last applies.
+    """
 
     name: str
     version: str
@@ -73,6 +76,7 @@ class Component:
     packages: str = "tool"
     rename: dict[str, str] = field(default_factory=dict)
     main: TrimmedMain | None = None
+    gcflags: tuple[str, ...] = ()
 
     @property
     def module(self) -> Path:
@@ -81,9 +85,10 @@ class Component:
 
     @property
     def flags(self) -> tuple[str, ...]:
-        """The build tags and linker flags."""
+        """The build tags, and the flags of the linker and the compiler."""
         linker = " ".join([STRIP, *([STATIC] if self.cgo else []), *(f"-X {stamp}" for stamp in self.stamps)])
-        return (*(["-tags", self.tags] if self.tags else []), "-ldflags", linker)
+        compiler = [word for value in self.gcflags for word in ("-gcflags", value)]
+        return (*(["-tags", self.tags] if self.tags else []), "-ldflags", linker, *compiler)
 
     @property
     def key(self) -> str:
@@ -148,19 +153,14 @@ class RelinkedKubernetes(Component):
 
 @dataclass(frozen=True)
 class Guest(Component):
-    """A component that is built in the module `host`. `sources` are packages or Go files. `gcflags` is Go's option."""
+    """A component that is built in the module `host`. `sources` are packages or Go files."""
 
     host: str = ""
     sources: tuple[str | Path, ...] = ()
-    gcflags: str = ""
 
     @property
     def module(self) -> Path:
         return LAB_DIR / "go" / self.host
-
-    @property
-    def flags(self) -> tuple[str, ...]:
-        return (*super().flags, *(["-gcflags", self.gcflags] if self.gcflags else []))
 
     @property
     def key(self) -> str:
