@@ -139,9 +139,10 @@ class FirstUseLab(LoggedCampaign):
         variables = container_settings()
         variables["kube_source_key_fingerprint"] = self.upstream.fingerprint
         variables["kube_source_checksums"] = self.upstream.all_checksums
-        # swapoff in a container would turn off the swap of this machine.
+        # swapoff in a container would turn off the swap of this machine. Only group_vars outrank init's choice.
         if len(Path("/proc/swaps").read_text(encoding="ascii").splitlines()) > 1:
-            variables["kube_host_swap"] = "keep"
+            for group in ("kube_control_plane", "kube_node"):
+                self.controller.write(f"{directory}/group_vars/{group}.yml", "kube_host_swap: keep\n")
         self.controller.write(f"{directory}/{OVERRIDES}", json.dumps({"all": {"vars": variables}}, indent=1))
 
     def shell(self, command: str, check: bool = True) -> Run:
