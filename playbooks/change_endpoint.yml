@@ -258,6 +258,8 @@
       quorum.kubeadm.kubeconfig:
         dest: "{{ kube_kubeconfig }}"
         servers: "{{ __cluster.client_servers }}"
+        # With local proxies, no node has tried the endpoint for clients.
+        endpoints: "{{ __cluster.api_urls if __cluster.local_proxy_url and kube_api_via == 'localhost' else [] }}"
         new_endpoint: true
       run_once: true
       no_log: true

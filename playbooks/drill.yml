@@ -213,6 +213,10 @@
             rolespec_validate: false
           when: inventory_hostname in __cluster.control_planes
 
+        - name: Drill | Point the controller's kubeconfig at another control plane
+          ansible.builtin.import_tasks: tasks/service/release_kubeconfig.yml
+          when: inventory_hostname in __cluster.control_planes and __cluster.local_proxy_url is truthy
+
         - name: Drill | Check that another load balancer can take over
           quorum.kubeadm.lb_backend:
             state: queried

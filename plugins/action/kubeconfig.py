@@ -39,6 +39,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.kubeconfig_fai
     announce,
     health_check,
     move_notice,
+    unused_endpoint,
     update_contexts,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.private_files import ignore_in_git, write_private
@@ -79,7 +80,7 @@ def store(
 ) -> dict[str, Any]:
     """Write the control plane's kubeconfig to dest without losing anything that dest already holds."""
     source = parse_admin(admin)
-    health = health_check(source, endpoints)
+    health = health_check(source, servers, endpoints)
     # Every cluster with local proxies has the same server in admin.conf, so that identifies none of them.
     stored = read_replaceable(dest, source.ca_pem, servers.urls if servers.replace(source.server) else [source.server])
     if not (stored and stored.holds(source.ca_pem)):
@@ -89,8 +90,11 @@ def store(
         return {"changed": False, "warnings": [f"{dest} was not updated: its current context has another user"]}
     content = refreshed(stored, admin, servers, health, new_endpoint=new_endpoint)
     lost = stored if content != stored.content and has_comments(stored.content) else None
-    notice = move_notice(dest, stored.tree, load_yaml(clean(content)), servers, effects=effects)
+    tree = load_yaml(clean(content))
+    notice = move_notice(dest, stored.tree, tree, servers, effects=effects)
     result = _replace(dest, content, lost, "had comments, which the update drops", effects=effects)
+    if new_endpoint and (warnings := unused_endpoint(dest, tree, servers, health)):
+        result["warnings"] = [*result.get("warnings", ()), *warnings]
     return result | ({"notice": notice} if notice else {})
 
 

@@ -8,12 +8,13 @@ from __future__ import annotations
 import http.client
 import socket
 import ssl
-import threading
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, wait
 from dataclasses import dataclass, field
+from functools import partial
 from urllib.parse import urlsplit
 
+from ..common.background import in_background
 from ..common.http_client import Connection, client_context, present
 from ..common.memory_file import private_path
 from ..errors import InputError
@@ -130,23 +131,10 @@ class HttpsTransport:
         for group, seconds in ((endpoints[:1], HEAD_START_SECONDS), (endpoints, None)):
             if kept := [url for url in group if url in self._open]:
                 return kept[0]
-            attempts.update({url: self._begin_connecting(url) for url in group if url not in attempts})
+            attempts.update({url: in_background(partial(self._connect, url)) for url in group if url not in attempts})
             if wait([attempts[url] for url in group], seconds, FIRST_COMPLETED).done:
                 break
         return next(url for url in group if attempts[url].done())
-
-    def _begin_connecting(self, endpoint: str) -> Future[Connection]:
-        attempt: Future[Connection] = Future()
-
-        def connect() -> None:
-            try:
-                attempt.set_result(self._connect(endpoint))
-            except Exception as exc:
-                attempt.set_exception(exc)
-
-        # The threads of an executor would keep the process from exiting.
-        threading.Thread(target=connect, daemon=True).start()
-        return attempt
 
     def _connect(self, endpoint: str) -> Connection:
         parts = urlsplit(endpoint)

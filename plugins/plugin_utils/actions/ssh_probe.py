@@ -12,15 +12,16 @@ banner. So does one behind a jump host, where silence looks the same.
 from __future__ import annotations
 
 import math
-import queue
 import re
-import threading
 from collections.abc import Callable, Mapping
+from concurrent.futures import as_completed, wait
 from typing import Any
 
 from ansible.errors import AnsibleError
 from ansible.playbook.play_context import PlayContext
 from ansible.plugins.loader import connection_loader
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.background import in_background
 
 Options = Mapping[str, Any]
 # The ordinary connection has this long before the second one starts.
@@ -54,7 +55,6 @@ def connection_error(options: Options) -> str:
 
 def probe(options: Options, factor: int = 1, connect: Callable[[Options], str] = connection_error) -> str:
     """SSH's error if the machine is down, or "". factor: the host's kube_timeout_factor."""
-    errors: queue.SimpleQueue[str] = queue.SimpleQueue()
 
     def connect_again() -> str:
         new = {**options, "ssh_args": f"{NEW_CONNECTION} {options.get('ssh_args') or ''}"}
@@ -62,21 +62,11 @@ def probe(options: Options, factor: int = 1, connect: Callable[[Options], str] =
         error = connect({**new, "timeout": short})
         return connect(new) if NO_BANNER in error else error
 
-    def start(attempt: Callable[[], str]) -> None:
-        def report() -> None:
-            error = ""
-            try:
-                error = attempt()
-            finally:
-                errors.put(error)
-
-        # The slower attempt is abandoned. It changes nothing on the host.
-        threading.Thread(target=report, daemon=True).start()
-
-    start(lambda: connect(options))
-    try:
-        first = errors.get(timeout=HEAD_START_SECONDS)
-    except queue.Empty:
-        start(connect_again)
-        first = errors.get()
+    attempts = [in_background(lambda: connect(options))]
+    if not wait(attempts, HEAD_START_SECONDS).done:
+        attempts.append(in_background(connect_again))
+    # The slower attempt is abandoned. It changes nothing on the host.
+    finished = next(as_completed(attempts))
+    # The host's own task reports an unexpected error.
+    first = "" if finished.exception() else finished.result()
     return first if is_silence(first) else ""

@@ -8,11 +8,12 @@ from __future__ import annotations
 import functools
 import os
 import shlex
-import threading
 import time
 from collections.abc import Collection
+from concurrent.futures import Future, wait
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.background import in_background
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import api_for
@@ -54,28 +55,24 @@ def is_ready(config: KubeConfig, url: str) -> bool:
         return False
 
 
-def health_check(config: KubeConfig, reachable: Collection[str]) -> Health:
-    """Probes these servers in parallel, once it is first used. Any other server is assumed to be healthy."""
-    ready: dict[str, bool] = {}
+def health_check(config: KubeConfig, servers: ClientServers, reachable: Collection[str]) -> Health:
+    """Probes these servers and the endpoint for clients in parallel, once it is first used.
 
-    def probe(url: str) -> None:
-        ready[url] = is_ready(config, url)
+    Any other server is assumed to be healthy, and so are all if the controller has no route to the API.
+    """
+    urls = {*reachable, *filter(None, [servers.endpoint])} if reachable else set()
 
     @functools.cache
-    def start() -> tuple[dict[str, threading.Thread], float]:
-        # Daemon threads, so that nothing waits for a server whose answer is not needed.
-        threads = {url: threading.Thread(target=probe, args=(url,), daemon=True) for url in reachable}
-        for thread in threads.values():
-            thread.start()
-        return threads, time.monotonic() + PROBE_SECONDS
+    def start() -> tuple[dict[str, Future[bool]], float]:
+        probes = {url: in_background(functools.partial(is_ready, config, url)) for url in urls}
+        return probes, time.monotonic() + PROBE_SECONDS
 
     @functools.cache
     def is_down(url: str) -> bool:
-        if url not in reachable:
+        if url not in urls:
             return False
-        threads, deadline = start()
-        threads[url].join(deadline - time.monotonic())
-        return not ready.get(url)
+        probes, deadline = start()
+        return not (wait([probes[url]], deadline - time.monotonic()).done and probes[url].result())
 
     return Health(is_down, lambda url: is_down(url) and not reaches_any([url], PROBE_SECONDS))
 
@@ -90,7 +87,7 @@ def update_contexts(
     stored = _read(dest, servers)
     if stored is None:
         return {"changed": False}
-    health = health_check(stored.current, endpoints)
+    health = health_check(stored.current, servers, endpoints)
     if not stored.points_to(servers.urls) and all(map(health.is_down, endpoints)):
         return {"changed": False}
     stopped = client_servers.urls_of(stored.tree, servers, stopping)
@@ -106,7 +103,7 @@ def fail_over(dest: str, servers: ClientServers, *, effects: bool) -> dict[str, 
     if stored is None or not reaches_any(servers.control_planes.values(), CONNECT_SECONDS, LISTENING):
         return {"changed": False}
     usual = client_servers.server_of(stored.tree, client_servers.usual_context(stored.tree))
-    health = health_check(stored.current, {current_server(stored.tree), usual, *servers.urls})
+    health = health_check(stored.current, servers, {current_server(stored.tree), usual, *servers.urls})
     if not health.is_down(current_server(stored.tree)) or all(map(health.is_down, servers.control_planes.values())):
         return {"changed": False}
     return _apply(dest, stored, servers, health, (), effects=effects)
@@ -191,6 +188,16 @@ def move_notice(
         namespace = client_servers.entry(after, "context", after["current-context"]).get("namespace") or "default"
         text += f" (context {after['current-context']}, namespace {namespace})"
     return text
+
+
+def unused_endpoint(dest: str, tree: Tree, servers: ClientServers, health: Health) -> list[str]:
+    """A warning if kubectl uses a control plane because the endpoint does not work. No node would notice that."""
+    server = current_server(tree)
+    if server == servers.endpoint or server not in servers.urls or not health.is_down(servers.endpoint):
+        return []
+    step = NextStep("Check its DNS records or its load balancer, then run ", Playbook("site"))
+    found = f"The controller cannot reach the API at {servers.endpoint}"
+    return [f"{found}, so {shown_path(dest)} uses {_label(tree, servers)}. Next: {step}"]
 
 
 def _still_down(dest: str, tree: Tree, servers: ClientServers, health: Health, stopped: Collection[str]) -> list[str]:

@@ -114,6 +114,10 @@ def test_without_a_vip_a_surviving_proxy_is_measured(plays: Rehearsal, tmp_path:
     assert steps(proxied)[0] == "drill_probe started cp1"
     assert proxied.of("drill_probe")[0].arguments["server"] == "https://127.0.0.1:7445"
     assert "local proxy" in proxied.output
+    (released,) = proxied.of("kubeconfig")
+    failure = next(call for call in proxied.of("drill_failure") if call.arguments["state"] == "started")
+    assert released.arguments["stopping"] == [failure.host]
+    assert proxied.calls.index(released) < proxied.calls.index(failure)
 
 
 def test_check_says_everything_and_touches_nothing(plays: Rehearsal) -> None:

@@ -38,19 +38,26 @@ def servers(numbers: Iterable[int] = (1, 2, 3), **given: Any) -> ClientServers:
     return ClientServers(**layout.client_servers)
 
 
+def api_urls(given: ClientServers) -> list[str]:
+    """What the playbooks pass as `endpoints`, which never includes a DNS name."""
+    return [server for server in given.urls if "example.com" not in server]
+
+
 class Controller:
     def __init__(self, path: Path) -> None:
         # Servers that are not ready. The machines of those in `unready` still answer.
         self.path, self.down, self.unready = path, set[str](), set[str]()
 
     def store(self, admin: bytes, given: ClientServers, **options: Any) -> dict[str, Any]:
-        return kubeconfig.store(str(self.path), admin, given, given.urls, effects=True, **options)
+        return kubeconfig.store(str(self.path), admin, given, api_urls(given), effects=True, **options)
 
     def start(self, given: ClientServers, *, effects: bool = True) -> dict[str, Any]:
         return kubeconfig_failover.fail_over(str(self.path), given, effects=effects)
 
     def stop(self, name: str, given: ClientServers) -> dict[str, Any]:
-        return kubeconfig_failover.update_contexts(str(self.path), given, given.urls, stopping=[name], effects=True)
+        return kubeconfig_failover.update_contexts(
+            str(self.path), given, api_urls(given), stopping=[name], effects=True
+        )
 
     def edit(self, kind: str, name: str, **fields: str) -> None:
         tree = yaml.safe_load(self.path.read_text())
@@ -64,7 +71,9 @@ class Controller:
         self.path.write_text(yaml.safe_dump(tree))
 
     def update(self, given: ClientServers, *, effects: bool = True) -> bool:
-        return bool(kubeconfig_failover.update_contexts(str(self.path), given, given.urls, effects=effects)["changed"])
+        return bool(
+            kubeconfig_failover.update_contexts(str(self.path), given, api_urls(given), effects=effects)["changed"]
+        )
 
     def use(self, context: str) -> None:
         """As `kubectl config use-context` does, which also sorts the entries."""
@@ -198,6 +207,21 @@ def test_a_playbook_does_not_start_with_what_the_inventory_only_plans(controller
     assert controller.path.read_bytes() == before
     controller.down = {url(1)}
     assert controller.start(planned)["notice"].endswith("now uses cp2, because cp1 is not in the inventory")
+
+
+@pytest.mark.parametrize("given", [{"vip": "192.0.2.10"}, {"endpoint": "api.example.com"}])
+def test_a_new_endpoint_is_used_only_once_it_responds(controller: Controller, given: dict[str, str]) -> None:
+    controller.store(ADMIN, servers())
+    changed = servers(**given)
+    controller.down = {changed.endpoint}
+    (warning,) = controller.store(ADMIN, changed, new_endpoint=True)["warnings"]
+    assert f"cannot reach the API at {changed.endpoint}" in warning
+    assert not controller.update(changed)
+    assert controller.server == url(1)
+    controller.down = set()
+    assert controller.update(changed)
+    assert controller.server == changed.endpoint
+    assert "warnings" not in controller.store(ADMIN, changed, new_endpoint=True)
 
 
 def test_an_endpoint_that_is_down_stays(controller: Controller) -> None:
