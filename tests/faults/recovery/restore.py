@@ -10,7 +10,7 @@ import re
 import subprocess
 import time
 from collections.abc import Callable, Collection, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -26,6 +26,7 @@ from lab.settings import CHECKOUT
 from lab.shell import output
 from tests.e2e.support import Run, Site
 from tests.e2e.workload import NAME, Workload
+from tests.faults.recovery import restore_phases
 from tests.faults.recovery.restored_ledger import RestoredLedger, check_restored
 from tests.faults.support.cases import save_output, save_text, slug
 from tests.faults.support.killing import Point, kill_at
@@ -103,6 +104,7 @@ class RestoreResult:
     given_up: int = 0
     told: str = ""
     number: int = 0
+    phases: dict[str, float] = field(default_factory=dict)
 
 
 class RestoreCampaign:
@@ -110,9 +112,9 @@ class RestoreCampaign:
         self.site = site
         self.only = only
 
-    def play(self, name: str, *words: str, playbook: str = RESTORE) -> Run:
+    def play(self, name: str, *words: str, playbook: str = RESTORE, callback: str = "default") -> Run:
         """Run the playbook with these extra variables."""
-        run = self.site.play(playbook, *(word for value in words for word in ("-e", value)))
+        run = self.site.play(playbook, *(word for value in words for word in ("-e", value)), callback=callback)
         save_output(f"restore-{slug(name)}", run)
         return run
 
@@ -196,26 +198,34 @@ class RestoreCampaign:
     def by_playbook(self, which: str = "") -> RestoreResult:
         """Restore with the playbook."""
         words: list[str] = []
+        printed: list[str] = []
 
         def read_plan() -> str:
             words.append(self.acknowledgement("whole"))
             return ""
 
-        return self.watched(
-            f"restore_etcd.yml{which}", lambda: self.play("whole", f"snapshot={SNAPSHOT}", *words).problem(), read_plan
-        )
+        def act() -> str:
+            run = self.play("whole", f"snapshot={SNAPSHOT}", *words, callback="quorum.kubeadm.progress")
+            printed.append(run.text)
+            return run.problem()
+
+        row = self.watched(f"restore_etcd.yml{which}", act, read_plan)
+        return replace(row, phases=restore_phases.of_playbook("".join(printed), row.seconds, row.first))
 
     def by_script(self, which: str = "") -> RestoreResult:
         """Restore with the plain commands in bench/restore.sh."""
+        printed: list[str] = []
 
         def act() -> str:
             script = [str(CHECKOUT / "bench" / "restore.sh"), str(self.site.cluster.machines()), "cp1", SNAPSHOT]
             env = {"SSH_KEY": str(sshkey.ensure(self.site.settings)), "PATH": "/usr/sbin:/usr/bin:/sbin:/bin"}
             done = subprocess.run(script, env=env, capture_output=True, text=True, timeout=900, check=False)
+            printed.append(done.stdout)
             save_text("restore-script", done.stdout + done.stderr)
             return f"status {done.returncode}: {done.stderr[-300:]}" if done.returncode else ""
 
-        return self.watched(f"the bare commands, restore.sh{which}", act)
+        row = self.watched(f"the bare commands, restore.sh{which}", act)
+        return replace(row, phases=restore_phases.of_script("".join(printed), row.first))
 
     def again(self) -> RestoreResult:
         """Running the same command again must not lose newer writes."""

@@ -205,7 +205,16 @@ def restore(data: Run) -> list[str]:
         "",
         *table(["step", "s", "first write s", "acknowledged before", "given up", "result"], rows),
         *([ratio, ""] if ratio else []),
+        *(line for name in names for line in _restore_phases(name, timed)),
     ]
+
+
+def _restore_phases(name: str, runs: list[Run]) -> list[str]:
+    profiles = [run["phases"] for run in runs if run["name"].startswith(name) and run.get("phases")]
+    if not profiles:
+        return []
+    phases = (f"{phase} {median(profile.get(phase, 0) for profile in profiles):.0f} s" for phase in profiles[0])
+    return [f"Median phases of {name}, until the first write: {', '.join(phases)}.", ""]
 
 
 def rotated(data: Run) -> list[str]:
