@@ -215,9 +215,11 @@ def test_a_user_without_a_role_is_told_from_an_api_server_without_etcd(tmp_path:
         began = time.monotonic()
         with pytest.raises(UnreachableError, match="No API server can read from etcd"):
             run_lease.require_etcd(admin)
+        checked = time.monotonic()
+        assert checked - began < READ_SECONDS
         assert "not a cluster administrator" in run_kubeconfig.problem(str(user), [cluster.url])
         assert run_kubeconfig.problem(str(cluster.kubeconfig("admin.conf")), [cluster.url]) == ""
-        assert time.monotonic() - began < READ_SECONDS, "none of them waits for a response that needs etcd"
+        assert time.monotonic() - checked < run_kubeconfig.CHECK_SECONDS, "the credentials' check needs no etcd"
         cluster.server.process.kill()
         stack.callback(cluster.server.again().stop)
 

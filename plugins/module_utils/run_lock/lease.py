@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from ..errors import ApiError, UnreachableError
 from ..kube.client import KubeApi, Object
 from . import lock as run_lock
@@ -31,13 +33,16 @@ def read_holder(api: KubeApi) -> LockHolder | None:
     return run_lock.lease_holder(api.find(PATH), api.now())
 
 
-def acquire_or_renew(api: KubeApi, run: RunIdentity, token: int = 0) -> LeaseDecision:
+def acquire_or_renew(
+    api: KubeApi, run: RunIdentity, token: int = 0, before_write: Callable[[], object] = lambda: None
+) -> LeaseDecision:
     """Take or renew the Lease. For `token`, see decide_lease."""
     for attempt in range(1, MAX_ATTEMPTS + 1):
         lease = api.find(PATH)
         decision = run_lock.decide_lease(lease, run, api.now(), token)
         if decision.body is None:
             return decision
+        before_write()
         try:
             _write(api, lease, decision.body)
         except ApiError as exc:

@@ -117,6 +117,8 @@ class LockProcess:
         self._next = self._confirmed
         self._lost = ""
         self._write_lock = threading.Lock()
+        # Set before the first write of the Lease, whose response may be lost.
+        self._may_hold_lease = threading.Event()
 
     def acquire(self) -> dict[str, Any]:
         """Take the lock. Raises RefusedError, which names the holder, when another run has it. Returns the state."""
@@ -148,6 +150,10 @@ class LockProcess:
 
     def seconds_until_renewal(self) -> float:
         return max(self._next - self._clock(), 0.0)
+
+    def seconds_to_exit(self) -> float:
+        """ansible-playbook waits for this process. Without a Lease to release, a request that hangs is abandoned."""
+        return EXIT_GRACE_SECONDS if self._may_hold_lease.is_set() else POLL_SECONDS
 
     def renew(self) -> None:
         """Renew the lock, or take the Lease once an API responds. Raises RefusedError when the lock is lost."""
@@ -195,7 +201,8 @@ class LockProcess:
         # After an API outage, take the Lease afresh, because a restored database may contain an older one or none.
         # The lock files announce an outage, which can be so short that no renewal fails.
         is_uninterrupted = self._level == LEASE and not run_state.has_lock_files(self._job.state)
-        decision = run_lease.acquire_or_renew(self._open_client(), self._run, self._token if is_uninterrupted else 0)
+        token = self._token if is_uninterrupted else 0
+        decision = run_lease.acquire_or_renew(self._open_client(), self._run, token, self._may_hold_lease.set)
         if decision.body is None:
             found = f"it is held by {decision.holder}" if decision.holder else "its Lease was taken or deleted"
             if decision.holder and not self._token:
@@ -302,7 +309,7 @@ def _exit_after_run(holder: LockProcess, watch: RunWatch) -> None:
     while not watch.has_ended_within(HOUR):
         pass
     holder.stop(ENDED)
-    signal.setitimer(signal.ITIMER_REAL, EXIT_GRACE_SECONDS)
+    signal.setitimer(signal.ITIMER_REAL, holder.seconds_to_exit())
 
 
 def hold_until_run_ends(holder: LockProcess, watch: RunWatch) -> None:

@@ -170,7 +170,7 @@ def _label(tree: Tree, servers: ClientServers) -> str:
 def _state(tree: Tree, servers: ClientServers, stopped: Collection[str]) -> str:
     if current_server(tree) in stopped:
         return "is about to stop"
-    return "is not ready" if current_server(tree) in servers.urls else "is not in the inventory"
+    return "is not ready" if current_server(tree) in servers.urls else "is leaving, or is not in the inventory"
 
 
 def move_notice(

@@ -37,7 +37,9 @@ except OSError:
         os.unlink(path)
 """
 JANITOR_DELAY_SECONDS = 6.0
-# An API server rejects credentials before it waits for etcd.
+# RBAC ignores the version, so this is authorized like the run lock, but ends with a 404 that needs no etcd. Without
+# quorum, even a read from the watch cache hangs.
+UNSERVED_LEASE = LEASE_PATH.replace("/v1/", "/v0/")
 CHECK_SECONDS = 3.0
 REJECTIONS = {401: "its credentials have expired or were rejected", 403: "its user is not a cluster administrator"}
 
@@ -65,8 +67,7 @@ def problem(kubeconfig: str, endpoints: Sequence[str]) -> str:
         params = {"kubeconfig": kubeconfig, "endpoints": endpoints, "timeout": 0}
         api = open_api(params, dry_run=True, read_seconds=CHECK_SECONDS)
         if endpoints:
-            # The API server answers this from its cache, even if etcd has no quorum.
-            api.get(LEASE_PATH, {"resourceVersion": "0"})
+            api.get(UNSERVED_LEASE)
     except InputError as exc:
         return exc.what[0].lower() + exc.what[1:]
     except ApiError as exc:

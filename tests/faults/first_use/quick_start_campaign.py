@@ -57,7 +57,7 @@ def grow(lab: QuickStartLab) -> None:
     lab.assign({name: name for name in lab.once("machines", lambda: lab.create(ADDED))}, PLANES, NODES)
     # The comment that init writes above this variable asks for that.
     lab.set_variables(kube_certificates_renewal_allow_downtime=None)
-    with lab.probed():
+    with lab.probed(PLANNED_SECONDS):
         lab.run(playbook("add_nodes", f"nodes={','.join(ADDED)}"))
     lab.check_cluster()
 
@@ -173,8 +173,8 @@ def section(data: report_rows.Run) -> list[str]:
     """The campaign's section of results/details.md."""
     setup = (
         "One cluster with local proxies and no VIP, on the machines and the controller of `first-use`. "
-        f"`kubectl get nodes` starts with the unedited kubeconfig every {1 / RATE:g} s in planned operations on three "
-        f"control plane nodes, where the limit for its longest gap is {PLANNED_SECONDS:g} s, and otherwise every "
+        f"`kubectl get nodes` starts with the unedited kubeconfig every {1 / RATE:g} s in planned operations, "
+        f"where the limit for its longest gap is {PLANNED_SECONDS:g} s, and otherwise every "
         f"{1 / RATE_WITHOUT_LIMIT:g} s. It has CPU priority, as do etcd, the API servers and the proxies. "
         "The limits of "
         f"`recover_quorum` are {recovery.PREVIEW_SECONDS:g} s for the preview, and {recovery.FIRST_WRITE_SECONDS:g} s "

@@ -206,7 +206,9 @@ def test_a_playbook_does_not_start_with_what_the_inventory_only_plans(controller
     controller.start(planned)
     assert controller.path.read_bytes() == before
     controller.down = {url(1)}
-    assert controller.start(planned)["notice"].endswith("now uses cp2, because cp1 is not in the inventory")
+    assert controller.start(planned)["notice"].endswith(
+        "now uses cp2, because cp1 is leaving, or is not in the inventory"
+    )
 
 
 @pytest.mark.parametrize("given", [{"vip": "192.0.2.10"}, {"endpoint": "api.example.com"}])

@@ -103,6 +103,17 @@ def test_a_recovery_does_not_wait_for_the_lease_if_no_api_server_has_etcd(world:
         keeper.renew()
 
 
+def test_only_a_run_that_may_hold_the_lease_waits_at_its_exit(world: Controller) -> None:
+    world.begin()
+    world.api.on(f"GET {run_lease.ETCD_CHECK}", reply(500))
+    keeper = world.keeper(expects_outage=True)
+    keeper.acquire()
+    assert 0 < keeper.seconds_to_exit() < 1
+    world.api.on(f"POST {run_lease.COLLECTION}", reply(504))
+    keeper.renew()
+    assert keeper.seconds_to_exit() == lock_process.EXIT_GRACE_SECONDS
+
+
 @pytest.mark.parametrize("status", [200, 404, 429])
 def test_a_recovery_is_refused_by_the_lease_unless_etcd_is_reported_down(world: Controller, status: int) -> None:
     world.begin()
