@@ -170,7 +170,12 @@ def _label(tree: Tree, servers: ClientServers) -> str:
 def _state(tree: Tree, servers: ClientServers, stopped: Collection[str]) -> str:
     if current_server(tree) in stopped:
         return "is about to stop"
-    return "is not ready" if current_server(tree) in servers.urls else "is leaving, or is not in the inventory"
+    if current_server(tree) in servers.urls:
+        return "is not ready"
+    if _label(tree, servers) in servers.control_planes:
+        return "has a new address"
+    # A removal's layout omits the machine, although the inventory still lists it.
+    return "is leaving, or is not in the inventory"
 
 
 def move_notice(
@@ -180,7 +185,6 @@ def move_notice(
     if current_server(before) == current_server(after):
         return ""
     old, new = _label(before, servers), _label(after, servers)
-    old = current_server(before) if old == new else old
     text = f"kubeconfig: {shown_path(dest)} {'now uses' if effects else 'would use'} {new}"
     if current_server(after) != servers.endpoint or before["current-context"] != after["current-context"]:
         text += f", because {old} {_state(before, servers, stopped)}"

@@ -226,6 +226,12 @@ def test_a_new_endpoint_is_used_only_once_it_responds(controller: Controller, gi
     assert "warnings" not in controller.store(ADMIN, changed, new_endpoint=True)
 
 
+def test_a_restore_on_new_addresses_says_why_kubectl_moves(controller: Controller) -> None:
+    controller.store(ADMIN, servers())
+    moved = ClientServers("", {"cp1": url(4), "cp2": url(5), "cp3": url(6)}, local_proxy=True)
+    assert controller.store(ADMIN, moved)["notice"].endswith("now uses cp1, because cp1 has a new address")
+
+
 def test_an_endpoint_that_is_down_stays(controller: Controller) -> None:
     controller.store(ADMIN, servers(vip="192.0.2.10"))
     controller.down = {VIP}
