@@ -42,14 +42,14 @@ class Scenario:
     patient_goal: Goal | None = None
 
 
-def measure(cluster: BenchCluster, scenario: Scenario, label: str) -> dict[str, Any]:
+def measure(cluster: BenchCluster, scenario: Scenario, label: str, rate: float = RATE) -> dict[str, Any]:
     if not scenario.builds:
         health.wait_healthy(cluster)
     action = scenario.prepare(cluster)
     nodes.set_cpu_weight()
     out = cluster.work / "probes" / label
     words = ["--patient", str(len(cluster.groups["control_plane"]))] if scenario.patient_goal else []
-    with probing(cluster, out, RATE, ASKED, words):
+    with probing(cluster, out, rate, ASKED, words):
         # Health checks and VRRP advertisements are periodic, so start at a random moment between them.
         warm_up = WARM_UP + random.random()  # noqa: S311 - no secret
         time.sleep(warm_up)

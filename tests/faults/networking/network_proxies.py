@@ -16,7 +16,7 @@ from bench.faults import MACHINE_LOST_SECONDS, loses_power
 from bench.goals import Goal
 from bench.operations import PLANNED_SECONDS
 from tests.faults.networking.local_proxies_gaps import CLIENT, problems_of
-from tests.faults.networking.network_cluster import NetworkCluster, Steps
+from tests.faults.networking.network_cluster import RATE, NetworkCluster, Steps
 from tests.faults.networking.proxy_lab import context_servers, read_through, require
 from tests.faults.support.cases import slug
 from tests.faults.support.steps import problem_of
@@ -54,7 +54,7 @@ class LocalProxies(NetworkCluster):
 
     def measure(self, name: str, limit: float, prepare: Callable[[BenchCluster], gaps.Action]) -> None:
         scenario = gaps.Scenario(slug(f"{self.title} {name}"), Goal(name, limit, "s"), prepare)
-        figure = gaps.measure(self.site.cluster, scenario, scenario.name)
+        figure = gaps.measure(self.site.cluster, scenario, scenario.name, RATE)
         self.gap, self.suffered = figure["gap"], "; ".join(problems_of(scenario, figure))
 
     def restart(self) -> str:
