@@ -200,3 +200,46 @@ API gaps:
       from: [faults, local-proxies]
       pattern: 'upgrade: gap ([\d.]+) s'
       target: "1 s"
+The quick start's cluster:
+  intro: |-
+    This cluster has three control plane nodes and a worker, with local proxies and no VIP. During planned operations, a new
+    `kubectl get nodes` starts every 0.5 s with the [unedited kubeconfig](teams.md#the-admin-kubeconfig), so no gap can be shorter than
+    that. It has CPU priority, as do etcd, the API servers and the proxies. The long-running client is the official Python client, which
+    reads the kubeconfig once. The DNS name is in `/etc/hosts`, with the affected machine's address first.
+  figures:
+    - text: "kubectl's longest gap during a patch upgrade"
+      from: [faults, quick-start]
+      pattern: '`upgrade`: [\d.]+ s; kubectl.s longest gap \(.*?\): ([\d.]+) s'
+      target: "1 s"
+    - text: "The same during a reboot of all machines"
+      from: [faults, quick-start]
+      pattern: '`reboot`: [\d.]+ s; kubectl.s longest gap \(.*?\): ([\d.]+) s'
+      target: "1 s"
+    - text: "The same while its control plane node is replaced"
+      from: [faults, quick-start]
+      pattern: '`replace_node` of the running .*? longest gap \(.*?\): ([\d.]+) s'
+      target: "1 s"
+    - text: "A long-running client's gap during the upgrade"
+      from: [faults, quick-start]
+      pattern: '`upgrade`: .*? long-running client of \w+: ([\d.]+) s'
+      target: "-"
+    - text: "The same during the reboot"
+      from: [faults, quick-start]
+      pattern: '`reboot`: .*? long-running client of \w+: ([\d.]+) s'
+      target: "-"
+    - text: "kubectl's gap through a DNS name, while an API server restarts"
+      from: [faults, quick-start]
+      pattern: '`rolling_restart`: [\d.]+ s; kubectl.s longest gap \(.*?\): ([\d.]+) s'
+      target: "-"
+    - text: "The duration of each command through that name, while a machine is dead"
+      from: [faults, quick-start]
+      pattern: 'commands took ([\d.]+ to [\d.]+) s'
+      target: "-"
+    - text: "The preview of `recover_quorum`, with two machines lost"
+      from: [faults, quick-start]
+      pattern: 'are lost, and the kubeconfig points to \w+; `recover_quorum`: ([\d.]+) s'
+      target: "20 s"
+    - text: "From the start of the confirmed run to the first successful write"
+      from: [faults, quick-start]
+      pattern: 'to the first write on \w+: ([\d.]+) s'
+      target: "45 s"

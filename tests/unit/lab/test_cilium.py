@@ -53,7 +53,8 @@ def test_the_version_of_the_collection_can_be_built() -> None:
 
 
 def test_go_reads_the_version_as_one_word() -> None:
-    linker = cilium.component().flags[-1]
+    flags = cilium.component().flags
+    linker = flags[flags.index("-ldflags") + 1]
     (stamp,) = [word for word in shlex.split(linker) if "ciliumVersion" in word]
     assert len(stamp.partition("=")[2].split()) == 3
 
