@@ -205,7 +205,8 @@ The quick start's cluster:
     This cluster has three control plane nodes and a worker, with local proxies and no VIP. During planned operations, a new
     `kubectl get nodes` starts every 0.5 s with the [unedited kubeconfig](teams.md#the-admin-kubeconfig), so no gap can be shorter than
     that. It has CPU priority, as do etcd, the API servers and the proxies. The long-running client is the official Python client, which
-    reads the kubeconfig once. The DNS name is in `/etc/hosts`, with the affected machine's address first.
+    reads the kubeconfig once. The DNS name is in `/etc/hosts`, with the affected machine's address first. Except during
+    `recover_quorum`, a compiler used the host's idle CPU time for most of the run.
   figures:
     - text: "kubectl's longest gap during a patch upgrade"
       from: [faults, quick-start]
