@@ -15,7 +15,7 @@ from ..common.next_steps import NextStep, Playbook
 from ..errors import RefusedError
 from ..host.etcd_manifest import with_guard
 from . import shutdown_delay
-from .static_pods import API, COMPONENTS, ETCD, KUBELET_SECONDS, StaticPodIo, StaticPodRunner
+from .static_pods import API, COMPONENTS, ETCD, KUBELET_SECONDS, TERMINATE_SECONDS, StaticPodIo, StaticPodRunner
 
 # When etcd is stopped on all hosts, the last API servers wait for the other members until the kubelet kills them.
 CLIENT_SECONDS = 10.0
@@ -65,21 +65,21 @@ def stop_pods(runner: StaticPodRunner, names: Sequence[str], *, graceful: bool =
     """Wait until no process of these components is left.
 
     Once etcd is stopped, an API server has nothing to finish, so it gets less time. With graceful=False, the whole
-    cluster is stopping: no other API server can take over the clients, and no other member the leadership.
+    cluster is stopping: no other API server can take over the clients, and no other member the leadership. The
+    components then stop together.
     """
     pods, status = runner.pods, read_status(runner.pods)
     clients = [name for name in reversed(COMPONENTS) if name in names and name != ETCD]
     # A second signal would cut the delay short.
     delay = shutdown_delay.seconds({**status.saved_manifests, **status.manifests}.get(API, ""))
     client_seconds = CLIENT_SECONDS + delay if ETCD in names else KUBELET_SECONDS
-    for group, seconds in ((clients, client_seconds), ([ETCD] if ETCD in names else [], KUBELET_SECONDS)):
+    etcd = [ETCD] if ETCD in names else []
+    in_turn = [(clients, client_seconds), (etcd, KUBELET_SECONDS)]
+    for group, seconds in in_turn if graceful else [(clients + etcd, FENCE_SECONDS)]:
         for name in group:
             if name in status.manifests:
                 pods.save_manifest(name)
-        if graceful:
-            runner.wait_until_stopped(group, seconds)
-        else:
-            runner.wait_until_stopped(group, FENCE_SECONDS, FENCE_SECONDS)
+        runner.wait_until_stopped(group, seconds, TERMINATE_SECONDS if graceful else FENCE_SECONDS)
 
 
 def start_pods(runner: StaticPodRunner, names: Sequence[str], *, wait: bool = True) -> None:

@@ -26,6 +26,7 @@ from ..certificates.inventory import (
     certificate_locations,
 )
 from ..common import pem
+from ..common.background import in_background
 from ..common.paths import LEAK_RECORD
 from ..common.x509 import expiry_of
 from ..errors import KubeadmError
@@ -159,6 +160,7 @@ def _answering(urls: Sequence[str]) -> list[str]:
 
 def examine_host(io: RestoreIo, params: Mapping[str, Any]) -> dict[str, Any]:
     """The result of etcd_restore with `state: examined`."""
+    answering = in_background(lambda: _answering(params["others"]))
     result, pods = examine(io, params), read_status(StaticPodHost())
     if result["snapshot"]:
         with open_database(params["snapshot"]) as database:
@@ -170,7 +172,7 @@ def examine_host(io: RestoreIo, params: Mapping[str, Any]) -> dict[str, Any]:
         **cluster_facts(),
         "expired": expired_certificates(Host(), time.time()),
         "leak_group": json_object(Host().read_text(LEAK_RECORD) or "").get("group", ""),
-        "answering": _answering(params["others"]),
+        "answering": answering.result(),
         "pods": pods.facts(),
         **report_second_manifests(Host()),
         "restart_interrupted": read_stopped_pods(Host(), read_unfinished(Host())).cause == RESTART,

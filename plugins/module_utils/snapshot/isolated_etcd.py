@@ -136,6 +136,9 @@ def running_etcd(
         "initial-advertise-peer-urls": NO_PEER_URL,
         "initial-cluster": f"{NAME}={NO_PEER_URL}",
         "quota-backend-bytes": QUOTA,
+        # Even a lone member waits for up to two election timeouts before it leads.
+        "heartbeat-interval": 20,
+        "election-timeout": 200,
         "log-outputs": log,
         "log-level": "warn",
     }

@@ -62,14 +62,14 @@ def test_api_server_without_etcd_is_stopped_soon(names: list[str], waits: int) -
     assert waits <= kubelet.clock.time < waits + 5
 
 
-def test_a_fence_kills_what_lingers_and_still_stops_etcd_last() -> None:
+def test_a_fence_kills_what_lingers_and_waits_only_once() -> None:
     kubelet = FakeStaticPods(OLD)
     kubelet.stuck = kubelet.frozen = {API, ETCD}
     stop_pods(change(kubelet), COMPONENTS, graceful=False)
     assert (kubelet.running, read_status(kubelet).stopped) == ({}, list(COMPONENTS))
-    order = [f"stop {API}", f"tell {API}", f"kill {API}", f"stop {ETCD}", f"tell {ETCD}", f"kill {ETCD}"]
+    order = [f"{verb} {name}" for verb in ("stop", "tell", "kill") for name in (API, ETCD)]
     assert [line for line in dict.fromkeys(kubelet.log) if line in order] == order
-    assert 8 <= kubelet.clock.time < 10
+    assert 4 <= kubelet.clock.time < 5
 
 
 def test_some_pods_can_be_started_alone() -> None:
