@@ -30,8 +30,8 @@ def raise_priority(pid: int, nice: int) -> None:
         (serving.PROC / str(pid) / "autogroup").write_text(str(nice), encoding="ascii")
 
 
-def prioritizing(settings: Settings) -> AbstractContextManager[None]:
-    """Raise the priority of this lab's serving processes during the block. They keep it afterwards."""
+def prioritizing(settings: Settings, nice: int = SERVER_NICE) -> AbstractContextManager[None]:
+    """Set the priority of this lab's serving processes during the block. They keep it afterwards."""
     done: set[serving.ServingProcess] = set()
 
     # A machine that is replaced during the block gets a new container.
@@ -45,7 +45,7 @@ def prioritizing(settings: Settings) -> AbstractContextManager[None]:
             with suppress(ProcessLookupError, LabError):
                 if TOP_LEVEL.exists() and in_lab(process.container):
                     TOP_LEVEL.write_text(str(process.pid), encoding="ascii")
-                    raise_priority(process.pid, SERVER_NICE)
+                    raise_priority(process.pid, nice)
                     done.add(process)
 
     return serving.rescanning(prioritize)

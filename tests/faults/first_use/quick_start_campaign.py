@@ -176,7 +176,7 @@ def section(data: report_rows.Run) -> list[str]:
         f"`kubectl get nodes` starts with the unedited kubeconfig every {1 / RATE:g} s in planned operations, "
         f"where the limit for its longest gap is {PLANNED_SECONDS:g} s, and otherwise every "
         f"{1 / RATE_WITHOUT_LIMIT:g} s. It has CPU priority, as do etcd, the API servers and the proxies. "
-        "The limits of "
+        "The servers have none during the recovery. The limits of "
         f"`recover_quorum` are {recovery.PREVIEW_SECONDS:g} s for the preview, and {recovery.FIRST_WRITE_SECONDS:g} s "
         "until the first write. The long-running client is the official Python client, which loads the kubeconfig "
         "once. It and the DNS name have no limit."

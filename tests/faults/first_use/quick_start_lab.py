@@ -19,7 +19,7 @@ from urllib.parse import urlsplit
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_report import longest_gap
-from bench.priority import PROBER_NICE, prioritizing
+from bench.priority import PROBER_NICE, SERVER_NICE, prioritizing
 from lab import faults
 from lab.background import repeating
 from lab.errors import LabError
@@ -213,10 +213,12 @@ class QuickStartLab(FirstUseLab):
         return kubectl_probing(script, kubeconfig, rate=rate, write=write, kill_seconds=kill_seconds)
 
     @contextmanager
-    def probed(self, limit: float | None = None, kubeconfig: Path | None = None) -> Iterator[KubectlProbe]:
+    def probed(
+        self, limit: float | None = None, kubeconfig: Path | None = None, server_nice: int = SERVER_NICE
+    ) -> Iterator[KubectlProbe]:
         """Record the longest gap that new kubectl processes see during the block."""
         rate = RATE if limit or kubeconfig else RATE_WITHOUT_LIMIT
-        with prioritizing(self.site.settings), self.probe(kubeconfig or self.kubeconfig, rate) as probe:
+        with prioritizing(self.site.settings, server_nice), self.probe(kubeconfig or self.kubeconfig, rate) as probe:
             yield probe
             time.sleep(AFTER_SECONDS)
         gap = probe.longest_gap()

@@ -93,7 +93,8 @@ def recover_quorum(lab: QuickStartLab) -> None:
     lab.note(f"{' and '.join(lost)} are lost, and the kubeconfig points to {lab.current_host()}")
     preview = page_commands.substitute(commands(RECOVER)[0], {"cp2,cp3": ",".join(lost)})
     content = yaml.safe_load(lab.kubeconfig.read_text(encoding="utf-8")) | {"current-context": lab.context_of(survivor)}
-    with tempfile.TemporaryDirectory() as folder, lab.probed() as reads:
+    # This step times Ansible, which would not share its cores with the servers outside the lab.
+    with tempfile.TemporaryDirectory() as folder, lab.probed(server_nice=0) as reads:
         direct = Path(folder, "kubeconfig")
         direct.write_text(yaml.safe_dump(content), encoding="utf-8")
         lab.power_off([lab.machine(host) for host in lost])
