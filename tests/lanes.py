@@ -46,7 +46,7 @@ LONG = {
 # The version under test, and the version that e2e upgrades from. Campaigns build other versions on demand.
 KUBE_VERSION = "1.37.3"
 KUBE_VERSION_BEFORE = "1.36.3"
-# The version that test_upgrade starts from. The gate sets the variable to avoid a second compilation.
+# The version that test_upgrade, the model and the soak start from. The variable can avoid a second compilation.
 UPGRADE_FROM = os.environ.get("UPGRADE_FROM", KUBE_VERSION_BEFORE)
 # The tests use dedicated labs and never touch a developer's lab.
 TEST_LAB = "qtest"

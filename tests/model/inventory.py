@@ -10,6 +10,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
+from tests.lanes import KUBE_VERSION, UPGRADE_FROM
 from tests.unit import preflight_world, running_cluster
 
 # The machines of the lab. w2 starts as a spare.
@@ -17,7 +18,7 @@ LAB_ADDRESSES = preflight_world.ADDRESSES
 # These exist only once the inventory has listed them.
 ADDRESSES = {**LAB_ADDRESSES, "cp4": "10.0.0.24", "cp5": "10.0.0.25", "cp6": "10.0.0.26"}
 VIP, OTHER_VIP = preflight_world.VIP, "10.0.0.101"
-OLD_VERSION, NEW_VERSION = "1.36.3", "1.37.3"
+OLD_VERSION, NEW_VERSION = UPGRADE_FROM, KUBE_VERSION
 CILIUM_POOL = "10.245.0.0/16"
 # An API server with this flag exits.
 UNKNOWN_FLAG = "no-such-flag"

@@ -58,6 +58,7 @@ class SoakRow:
     faults: int = 0
     seconds: float = 0.0
     problem: str = ""
+    installed: str = OLD_VERSION
 
 
 class Soak:
