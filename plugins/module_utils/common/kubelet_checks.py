@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Any
 
-from .kubelet_fields import FIELDS, FieldProblem, field_problems, percentage, quantity, seconds
+from .kubelet_fields import FIELDS, FieldProblem, field_problems, percentage, quantity
 from .kubelet_settings import (
     RESERVED_BY,
     SHUTDOWN_BY_PRIORITY,
@@ -19,6 +19,7 @@ from .kubelet_settings import (
     with_drop_ins,
 )
 from .next_steps import OR, NextStep, SetVariable
+from .times import duration_seconds
 
 NODE, CLUSTER = "kubelet_config", "kube_control_plane_kubelet_config"
 MIB = 2**20
@@ -81,13 +82,16 @@ def _images(config: Mapping[str, Any]) -> Iterator[FieldProblem]:
         yield FieldProblem(
             "maxParallelImagePulls is above 1, but pulls are serialized", "Set serializeImagePulls: false"
         )
-    oldest, youngest = seconds(config.get("imageMaximumGCAge")), seconds(config.get("imageMinimumGCAge")) or 120
+    oldest, youngest = (
+        duration_seconds(config.get("imageMaximumGCAge")),
+        duration_seconds(config.get("imageMinimumGCAge")) or 120,
+    )
     if oldest and oldest <= youngest:
         yield FieldProblem("imageMaximumGCAge is not above imageMinimumGCAge", f"Set it to more than {youngest:.0f}s")
 
 
 def _shutdown(config: Mapping[str, Any]) -> Iterator[FieldProblem]:
-    total, critical = (seconds(config.get(f"shutdownGracePeriod{part}")) or 0 for part in ("", "CriticalPods"))
+    total, critical = (duration_seconds(config.get(f"shutdownGracePeriod{part}")) or 0 for part in ("", "CriticalPods"))
     if critical > total:
         found = "shutdownGracePeriodCriticalPods is longer than shutdownGracePeriod, which includes it"
         yield FieldProblem(found, f"Set shutdownGracePeriod to at least {critical:.0f}s")

@@ -14,10 +14,10 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from .times import duration_seconds
+
 IDENTITY = {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"}
 NUMBER = r"(?:\d+\.?\d*|\.\d+)"
-SECONDS = {"ns": 1e-9, "us": 1e-6, "µs": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0}
-DURATION_PART = re.compile(rf"({NUMBER})(ns|us|µs|ms|s|m|h)", re.ASCII)
 FACTORS = {
     "": 1.0, "n": 1e-9, "u": 1e-6, "m": 1e-3,
     **{unit: 1000.0**power for power, unit in enumerate("kMGTPE", 1)},
@@ -25,14 +25,6 @@ FACTORS = {
 }  # fmt: skip
 QUANTITY_PARTS = re.compile(rf"({NUMBER}(?:[eE][-+]?\d{{1,2}})?)({'|'.join(FACTORS)})", re.ASCII)
 PERCENTAGE = re.compile(rf"({NUMBER})%", re.ASCII)
-
-
-def seconds(text: Any) -> float | None:
-    """Parse a Go duration such as 1m30s."""
-    parts = DURATION_PART.findall(text) if isinstance(text, str) else []
-    if not parts or "".join(number + unit for number, unit in parts) != text:
-        return 0.0 if text == "0" else None
-    return sum(float(number) * SECONDS[unit] for number, unit in parts)
 
 
 def quantity(text: Any) -> float | None:
@@ -83,7 +75,7 @@ TEXT = Scalar("a string, in quotes if it looks like a number or a boolean", lamb
 TEXTS = [TEXT]
 BOOLEAN = Scalar("true or false, without quotes", lambda value: isinstance(value, bool))
 COUNT, LARGE, PORT = _whole(0), _whole(-1, 2**63 - 1), _whole(0, 65535)
-DURATION = Scalar("a duration such as 30s or 1m30s", lambda value: seconds(value) is not None)
+DURATION = Scalar("a duration such as 30s or 1m30s", lambda value: duration_seconds(value) is not None)
 QUANTITY = Scalar('a quantity such as 500m, 2Gi or "1", as a string', lambda value: quantity(value) is not None)
 THRESHOLD = Scalar(
     "an amount such as 500Mi or 10%, as a string", lambda value: (quantity(value), percentage(value)) != (None, None)

@@ -16,7 +16,8 @@ from typing import Any
 
 from ..errors import InputError
 from .input_types import as_bool, as_dict, as_list
-from .kubelet_fields import EVICTION, seconds
+from .kubelet_fields import EVICTION
+from .times import duration_seconds
 from .unchecked import number
 
 Config = dict[str, Any]
@@ -91,9 +92,9 @@ def with_drop_ins(config: Mapping[str, Any], *drop_ins: Mapping[str, Any]) -> Co
     if loaded.pop("mergeDefaultEvictionSettings", False) is True or thresholds is None:
         loaded = merge({"evictionHard": EVICTION}, loaded)
     loaded.setdefault("serializeImagePulls", (number(loaded.get("maxParallelImagePulls")) or 1) <= 1)
-    if not seconds(loaded.get("nodeStatusReportFrequency")):
+    if not duration_seconds(loaded.get("nodeStatusReportFrequency")):
         update = loaded.get("nodeStatusUpdateFrequency")
-        loaded["nodeStatusReportFrequency"] = update if seconds(update) else "5m0s"
+        loaded["nodeStatusReportFrequency"] = update if duration_seconds(update) else "5m0s"
     return merge(loaded, *drop_ins)
 
 
@@ -173,4 +174,4 @@ def defaults_layer(settings: KubeletSettings, machine: MachineSize, cluster_defa
 def shutdown_seconds(config: Mapping[str, Any]) -> int:
     """How long the kubelet delays a shutdown. config has valid fields."""
     by_priority = sum(entry.get("shutdownGracePeriodSeconds") or 0 for entry in config.get(SHUTDOWN_BY_PRIORITY) or ())
-    return int(by_priority or math.ceil(seconds(config.get("shutdownGracePeriod")) or 0))
+    return int(by_priority or math.ceil(duration_seconds(config.get("shutdownGracePeriod")) or 0))

@@ -15,6 +15,19 @@ from ..errors import InputError
 Moment = Union[datetime, float]
 _STAMP = "%Y%m%dT%H%M%SZ"
 _RFC_3339 = re.compile(r"(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(?:\.(\d+))?(?:[Zz]|([+-]\d\d:\d\d))")
+_UNIT_SECONDS = {"ns": 1e-9, "us": 1e-6, "µs": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0}
+_DURATION_PART = re.compile(rf"(\d+\.?\d*|\.\d+)({'|'.join(_UNIT_SECONDS)})", re.ASCII)
+# Go counts nanoseconds in 63 bits.
+_LONGEST_SECONDS = 2**63 / 1e9
+
+
+def duration_seconds(text: object) -> float | None:
+    """Parse a Go duration without a sign, such as 1m30s. Returns None for any other value."""
+    parts = _DURATION_PART.findall(text) if isinstance(text, str) else []
+    if not parts or "".join(number + unit for number, unit in parts) != text:
+        return 0.0 if text == "0" else None
+    seconds = sum(float(number) * _UNIT_SECONDS[unit] for number, unit in parts)
+    return seconds if seconds <= _LONGEST_SECONDS else None
 
 
 def in_utc(moment: Moment) -> datetime:

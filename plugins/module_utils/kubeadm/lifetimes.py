@@ -12,12 +12,11 @@ from datetime import timedelta
 from typing import Any
 
 from ..common.next_steps import NextStep, SetVariable
+from ..common.times import duration_seconds
 from ..errors import InputError
 
 # kubeadm's durations end at 292 years.
 MOST_DAYS = 100000
-_PART = re.compile(r"(\d+)(h|m|s)")
-_SECONDS = {"h": 3600, "m": 60, "s": 1}
 
 
 @dataclass(frozen=True)
@@ -54,6 +53,5 @@ CA = Lifetime("kube_ca_valid_days", "caCertificateValidityPeriod", 3650, 730)
 
 def parse_duration(text: str) -> timedelta | None:
     """A duration as kubeadm writes it, such as 8760h0m0s. None for any other text."""
-    if not re.fullmatch(r"(?:\d{1,9}[hms])+", text):
-        return None
-    return timedelta(seconds=sum(int(number) * _SECONDS[unit] for number, unit in _PART.findall(text)))
+    seconds = duration_seconds(text)
+    return None if seconds is None else timedelta(seconds=seconds)

@@ -9,14 +9,13 @@ API server for it. Until the next rolling_restart or upgrade, the running value 
 
 from __future__ import annotations
 
-import re
 from typing import Any
 
+from ..common.times import duration_seconds
 from ..host.manifest_flags import flag
 from ..load_balancer.local_proxy import ADDRESS
 
 FLAG, DELAY = "shutdown-delay-duration", "5s"
-UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600}
 Document = dict[str, Any]
 
 
@@ -27,8 +26,7 @@ def default_flags(endpoint: str) -> dict[str, str]:
 
 def seconds(manifest: str) -> float:
     """The delay in an API server's manifest, or 0."""
-    parts = re.findall(r"(\d*\.?\d+)(ms|s|m|h)", flag(manifest, FLAG))
-    return sum(float(number) * UNIT_SECONDS[unit] for number, unit in parts)
+    return duration_seconds(flag(manifest, FLAG)) or 0.0
 
 
 def is_pending(endpoint: str, name: str, desired: str | None, running: str | None) -> bool:

@@ -7,18 +7,16 @@ from __future__ import annotations
 
 import ipaddress
 import json
-import re
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
 from ..common.secret_names import SECRET_FIELDS
+from ..common.times import duration_seconds
 
 Same = Callable[[str, str], bool]
 # A field's path, its desired value and its running value. None means that the field is not set.
 FieldDifference = tuple[str, "str | None", "str | None"]
 
-_SECONDS = {"ns": 1e-9, "us": 1e-6, "µs": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0}
-_DURATION = re.compile(r"(\d+(?:\.\d+)?)(ns|us|µs|ms|s|m|h)")
 _ZEROS = ("", "0", "false", "null", "{}", "[]")
 # Fields of a KubeletConfiguration that kubeadm always writes.
 KUBEADM_FIELDS = frozenset({
@@ -54,22 +52,15 @@ def same_networks(one: str, other: str) -> bool:
         return same_text(one, other)
 
 
-def _duration(text: str) -> float | None:
-    parts = _DURATION.findall(text)
-    if not parts or "".join(number + unit for number, unit in parts) != text:
-        return None
-    return sum(float(number) * _SECONDS[unit] for number, unit in parts)
-
-
 def _is_zero(text: str) -> bool:
-    return text in _ZEROS or _duration(text) == 0
+    return text in _ZEROS or duration_seconds(text) == 0
 
 
 def _same_value(one: str, other: str) -> bool:
     if one == other:
         return True
-    seconds = _duration(one)
-    return seconds is not None and seconds == _duration(other)
+    seconds = duration_seconds(one)
+    return seconds is not None and seconds == duration_seconds(other)
 
 
 def _text(value: Any) -> str:
