@@ -22,7 +22,7 @@ INITIAL_FLAGS = ("initial-cluster", "initial-cluster-state")
 # node_reset reads this comment to find the other members.
 JOINED = "# Joined with --initial-cluster="
 JOINED_LINE = re.compile(rf"^ *{JOINED}(\S+)\n", re.MULTILINE)
-METADATA = re.compile(r"^metadata:\n(?=( +))", re.MULTILINE)
+METADATA = re.compile(r"^metadata:(?:[ \t\r]*(?:#.*)?\n)+(?=( +)\w)", re.MULTILINE)
 UID_NOTE = (
     "# quorum.kubeadm set this UID to change the --initial-cluster flags without restarting etcd.",
     "# Delete the uid line when you edit this file. Otherwise the kubelet does not restart etcd to apply your edit.",
@@ -59,7 +59,8 @@ def with_guard(manifest: str, members: str = "") -> str:
     alone = ",".join(f"{name}={url}" for url in urls.split(","))
     lines = [f"{JOINED}{members}"] if members else []
     lines += [f"- --initial-cluster={alone}", "- --initial-cluster-state=existing"]
-    return with_lines_after(JOINED_LINE.sub("", without_flags(manifest, INITIAL_FLAGS)), PEER_FLAG, lines)
+    guarded = with_lines_after(JOINED_LINE.sub("", without_flags(manifest, INITIAL_FLAGS)), PEER_FLAG, lines)
+    return guarded if start_without_data(guarded) == REFUSES else manifest
 
 
 def has_uid(manifest: str) -> bool:

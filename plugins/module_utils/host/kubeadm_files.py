@@ -15,7 +15,7 @@ from ..common import paths
 from ..common import yaml_subset as block_yaml
 from ..common.secret_names import SECRET_FIELDS, Secrecy, is_secret
 from .host import Host
-from .kubernetes import manifest_image
+from .manifest import read_manifest
 
 MANIFESTS = "/etc/kubernetes/manifests"
 COMPONENTS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
@@ -43,12 +43,10 @@ def first_container(pod: dict[str, Any] | None) -> dict[str, Any]:
     return first if isinstance(first, dict) else {}
 
 
-def command_line(container: dict[str, Any]) -> list[str] | None:
-    """The container's command and arguments without secrets, or None if they cannot be read."""
-    parts = [container.get("command") or [], container.get("args") or []]
-    if not container or not all(isinstance(part, list) for part in parts):
-        return None
-    return without_secrets([str(word) for part in parts for word in part])
+def command_line(manifest: str) -> list[str] | None:
+    """A static pod's command and arguments without secrets, or None if they cannot be read."""
+    pod = read_manifest(manifest)
+    return None if pod.is_damaged or not pod.words else without_secrets([str(word) for word in pod.words])
 
 
 def without_secrets(flags: list[str]) -> list[str]:
@@ -70,9 +68,7 @@ def read_static_pods(host: Host) -> dict[str, dict[str, Any]]:
     for name in COMPONENTS:
         text = host.read_text(f"{MANIFESTS}/{name}.yaml")
         if text is not None:
-            container = first_container(parse_document(text))
-            image = container.get("image") if isinstance(container.get("image"), str) else manifest_image(text)
-            pods[name] = {"image": image or "", "args": command_line(container)}
+            pods[name] = {"image": read_manifest(text).image, "args": command_line(text)}
     return pods
 
 

@@ -20,8 +20,10 @@ from .etcd_start import read_etcd_start
 from .file_cache import FileCache, json_object
 from .host import Host
 from .kubelet_facts import read_kubelet_facts
+from .manifest import parse_flags, read_manifest
 from .node_name import node_name
 from .operations import read_unfinished
+from .shared_keys import read_key_marks
 from .stopped_pods import read_stopped_pods
 
 MARKER = paths.MARKER
@@ -42,13 +44,12 @@ VERSION = re.compile(r"(?:^|[\sv])(\d+\.\d+\.\d+(?:-[0-9A-Za-z.-]+)?)")
 SCALAR = r"""^[\s-]*["']?{key}["']?:[ \t]+["']?([^"'\s#,]+)"""
 
 PATCHES = "/etc/kubernetes/component-patches"
-PROXY = re.compile(r"""^\s*(?:- )?name: ["']?\w+_proxy["']?\s*$""", re.IGNORECASE | re.MULTILINE)
 
 
 def etcd_servers(text: str) -> list[str]:
-    """The etcd servers from an API server's manifest or command line."""
-    found = re.search(r"--etcd-servers=([^\s\"'\0]+)", text)
-    return found.group(1).split(",") if found else []
+    """The etcd servers from an API server's manifest, or from its command line with NUL separators."""
+    flags = parse_flags(text.split("\0")) if "\0" in text else read_manifest(text).flags
+    return [url for flag in flags if flag.name == "etcd-servers" for url in flag.value.split(",")]
 
 
 def parse_version(text: str) -> str | None:
@@ -76,8 +77,7 @@ def parse_kubeconfig(text: str, read_file: Any) -> dict[str, str | None] | None:
 
 
 def manifest_image(text: str) -> str | None:
-    """The image of a static pod's first container."""
-    return yaml_scalar(text, "image")
+    return read_manifest(text).image or None
 
 
 def read_manifests(host: Host, folder: str = "/etc/kubernetes/manifests") -> dict[str, str | None]:
@@ -94,7 +94,10 @@ def proxied_pods(host: Host, folder: str = "/etc/kubernetes/manifests") -> list[
     """Static pods with proxy variables that no patch sets. kubeadm copies them from its environment."""
     patches = [name for name in host.names(PATCHES) if '_proxy"' in (host.read_text(f"{PATCHES}/{name}") or "").lower()]
     unpatched = [name for name in read_manifests(host, folder) if not any(patch.startswith(name) for patch in patches)]
-    return [name for name in unpatched if PROXY.search(host.read_text(f"{folder}/{name}.yaml") or "")]
+    pods = {name: read_manifest(host.read_text(f"{folder}/{name}.yaml") or "") for name in unpatched}
+    return [
+        name for name, pod in pods.items() if any(variable.lower().endswith("_proxy") for variable in pod.variables)
+    ]
 
 
 def read_marker(host: Host) -> dict[str, Any] | None:
@@ -196,6 +199,8 @@ def read_kubernetes(host: Host) -> dict[str, Any]:
         "proxied_pods": proxied_pods(host),
         "etcd_servers": etcd_servers(host.read_text(f"{etc}/manifests/kube-apiserver.yaml") or ""),
         "damaged": read_damaged(host.read_text),
+        # A CA rotation changes the keys one host at a time.
+        "key_marks": {} if host.exists(CA_ROTATION) else read_key_marks(host),
         "marker": marker,
         "endpoint_change": read_endpoint_change(host),
         "ca_rotation": read_ca_rotation(host),

@@ -21,9 +21,9 @@ from ..common.findings import FATAL, WARNING, Finding
 from ..common.next_steps import THIS_HOST, NextStep, Shell
 from ..common.paths import STATIC_PODS, STATIC_PODS_KEPT
 from ..common.unchecked import rows
-from ..common.yaml_scan import scalars
 from .component_health import HEALTH_ENDPOINTS
 from .host import Host
+from .manifest import read_manifest
 
 CHECK = "manifests"
 # The key of the list in a module's result.
@@ -77,11 +77,7 @@ class SecondManifest:
 
 def pod_of(manifest: str) -> str:
     """The namespace and name by which the kubelet identifies the pod, or "" if the text defines none."""
-    values = scalars(manifest) if "Pod" in manifest else {}
-    name, namespace = values.get(("metadata", "name")), values.get(("metadata", "namespace"))
-    if values.get(("kind",)) != "Pod" or not name:
-        return ""
-    return f"{'default' if namespace in (None, '', 'null', '~') else namespace}/{name}"
+    return read_manifest(manifest).pod if "Pod" in manifest else ""
 
 
 def read_pods(host: Host) -> dict[str, str]:

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import hashlib
 import re
+from collections import Counter
+from collections.abc import Hashable, Mapping
 
 from ..common import pem
 from .damaged_files import ENCRYPTION_KEYS, SHARED_KEYS, damage
@@ -29,6 +31,13 @@ def encryption_marks(text: str) -> list[str]:
     fields = _KEY_FIELD.findall(re.sub(r"(?m)^\s*#.*", "", text))
     names, secrets = ([value for kind, value in fields if kind == wanted] for wanted in ("name", "secret"))
     return list(dict.fromkeys(key_mark(f"{name} {secret}") for name, secret in zip(names, secrets)))
+
+
+def split_by_majority(values: Mapping[str, Hashable]) -> tuple[list[str], list[str]]:
+    """The hosts that share a value with more than half of all hosts, and the others."""
+    counts = Counter(values.values())
+    majority = [host for host, value in values.items() if 2 * counts[value] > len(values)]
+    return majority, [host for host in values if host not in majority]
 
 
 def read_key_marks(host: Host) -> dict[str, list[str]]:

@@ -10,17 +10,14 @@ import posixpath
 import re
 from collections.abc import Iterator, Sequence
 
-from ..common.unchecked import mapping, rows
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS, MANIFESTS
+from ..host.manifest import read_manifest
 from ..host.manifest_flags import flag
 from ..host.second_manifests import COMPONENT_PATHS, read_pods, read_second_manifests
-from ..kube.kubeconfig import load_yaml
 
 MAX_BYTES, MAX_FILES = 1 << 20, 200
 PATH = re.compile(r"(?<![\w:/.])/[\w./@+-]+")
-# This also reads manifests whose syntax needs PyYAML.
-HOST_PATH = re.compile(r"""^[^#\n]*hostPath"?:[^/]*(/[^\s"',}]*)""", re.MULTILINE)
 # kubeadm or the collection writes these.
 MANAGED = (
     r"/etc/kubernetes/(?:(?:super-|bootstrap-)?(?:admin|kubelet)|controller-manager|scheduler)\.conf"
@@ -50,17 +47,7 @@ ETCD_CERTIFICATE_VOLUME = re.compile(
 
 def mounts(manifest: str) -> dict[str, str]:
     """The host path of each mount path."""
-    try:
-        spec = mapping(mapping(load_yaml(manifest)).get("spec"))
-    except ValueError:
-        return {posixpath.normpath(path): posixpath.normpath(path) for path in HOST_PATH.findall(manifest)}
-    sources = {volume.get("name"): mapping(volume.get("hostPath")).get("path") for volume in rows(spec.get("volumes"))}
-    return {
-        posixpath.normpath(mount["mountPath"]): posixpath.normpath(f"{source}/{mount.get('subPath', '')}")
-        for container in (*rows(spec.get("containers")), *rows(spec.get("initContainers")))
-        for mount in rows(container.get("volumeMounts"))
-        if (source := sources.get(mount.get("name")))
-    }
+    return dict(read_manifest(manifest).mounts)
 
 
 def host_path(mounted: dict[str, str], path: str) -> str:

@@ -20,6 +20,7 @@ from ..common.version import image_version
 from ..common.x509 import comparable_name
 from ..host.delivered import RESOLVED_CONF
 from ..host.kubeadm_files import command_line, first_container, parse_document
+from ..host.manifest import read_manifest
 from ..kubeadm.components import FILES_VOLUME, OWNED_VOLUMES
 from ..site.running_settings import ETCD, extra_args
 from ..site.setting_documents import API, SECTIONS, flags_of
@@ -42,7 +43,7 @@ class RunningControlPlane:
         return _flags(self.manifests.get(component))
 
     def image(self, component: str) -> str:
-        return str(first_container(parse_document(self.manifests.get(component))).get("image") or "")
+        return read_manifest(self.manifests.get(component) or "").image
 
     def default_flags(self, component: str) -> dict[str, str] | None:
         """A flag with this host's address counts as a default, because it would be wrong on another host."""
@@ -52,7 +53,7 @@ class RunningControlPlane:
 
 
 def _flags(manifest: str | None) -> dict[str, str]:
-    return flags_of(command_line(first_container(parse_document(manifest))))
+    return flags_of(command_line(manifest))
 
 
 def _section(cluster: Document, component: str) -> Document:

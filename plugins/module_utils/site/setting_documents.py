@@ -11,6 +11,7 @@ from typing import Any
 from ..common.flag_values import by_name
 from ..common.secret_names import SECRET_FIELDS, Secrecy, is_secret
 from ..common.unchecked import mapping
+from ..host.manifest import parse_flags
 
 API, MANAGER, SCHEDULER = "kube-apiserver", "kube-controller-manager", "kube-scheduler"
 # The part of a ClusterConfiguration that has the component's flags.
@@ -20,8 +21,7 @@ Document = Mapping[str, Any]
 
 def flags_of(words: Iterable[str] | None) -> dict[str, str]:
     """The flags of a command line, without their dashes. Secret flags lose their value."""
-    pairs = (word.lstrip("-").partition("=") for word in words or () if word.startswith("-"))
-    return by_name([(name, value) for name, _equals, value in pairs])
+    return by_name([(flag.name, flag.value) for flag in parse_flags(list(words or ()))])
 
 
 def without_secrets(document: Document) -> dict[str, Any]:

@@ -106,7 +106,7 @@ def test_the_image_of_a_manifest(text: str, image: str | None) -> None:
 def test_static_pods(tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
     host.write("/etc/kubernetes/manifests/etcd.yaml", ETCD_POD)
-    host.write("/etc/kubernetes/manifests/kube-apiserver.json", '{\n  "image": "registry/x:1",\n  "name": "a"\n}\n')
+    host.write("/etc/kubernetes/manifests/kube-apiserver.json", '{"spec":{"containers":[{"image":"registry/x:1"}]}}')
     host.write("/etc/kubernetes/manifests/.etcd.yaml.quorum-new", ETCD_POD)
     host.write("/etc/kubernetes/manifests/.hidden.yaml", ETCD_POD)
     host.write("/etc/kubernetes/manifests/notes.txt", "image: x")

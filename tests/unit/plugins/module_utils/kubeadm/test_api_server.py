@@ -49,7 +49,7 @@ class FakeHost:
     ("text", "found"),
     [
         (f"    - --etcd-servers={ONE},{TWO}\n    - --x", [ONE, TWO]),
-        (f'"--etcd-servers={ONE}",', [ONE]),
+        (f'spec:\n  containers:\n  - args: ["--etcd-servers", "{ONE}"]', [ONE]),
         ("", []),
         ("--etcd-cafile=/x", []),
     ],
@@ -66,7 +66,7 @@ def test_etcd_members_in_the_documents() -> None:
 
 @pytest.mark.parametrize(
     ("manifest", "told"),
-    [(f"--etcd-servers={TWO},{ONE}", True), (f"--etcd-servers={ONE}", False), (None, False)],
+    [(f"- --etcd-servers={TWO},{ONE}", True), (f"- --etcd-servers={ONE}", False), (None, False)],
 )
 def test_order_of_members_does_not_matter(manifest: str | None, told: bool) -> None:
     assert uses_configured_etcd(FakeHost(manifest), DOCUMENTS) is told
