@@ -18,7 +18,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any
 
-from ..common.next_steps import THEN_RERUN, NextStep, Shell
+from ..common.next_steps import THEN_RERUN, Manual, NextStep, Shell
 from ..common.paths import PACKAGE_RECORD
 from ..errors import CommandError
 from .atomic_write import make_folders, remove, sync_files, write_file
@@ -53,10 +53,10 @@ UNFINISHED_STATES = ("half-installed", "unpacked", "half-configured")
 DAMAGED_FILE = re.compile(r"^(?:missing|..5\S{6}) +/(?!usr/share/)", re.MULTILINE)
 
 
-def _dpkg_entries(host: Host) -> list[tuple[str, str, str]]:
+def _dpkg_entries(host: Host, path: str = "/var/lib/dpkg/status") -> list[tuple[str, str, str]]:
     """The name, version and state of each package that has files on the host."""
     entries = []
-    for paragraph in (host.read_text("/var/lib/dpkg/status") or "").split("\n\n"):
+    for paragraph in (host.read_text(path) or "").split("\n\n"):
         fields = dict(re.findall(r"^(Package|Version|Status): (.*)$", paragraph, re.MULTILINE))
         state = fields.get("Status", "not-installed").split()[-1]
         if state not in ("not-installed", "config-files"):
@@ -66,6 +66,24 @@ def _dpkg_entries(host: Host) -> list[tuple[str, str, str]]:
 
 def _unfinished_debs(host: Host) -> list[str]:
     return [name for name, _version, state in _dpkg_entries(host) if state in UNFINISHED_STATES]
+
+
+def _journal(host: Host) -> list[str]:
+    """The changes that an interrupted dpkg has not yet merged into its status file, oldest first."""
+    return [f"/var/lib/dpkg/updates/{name}" for name in sorted(host.names("/var/lib/dpkg/updates")) if name.isdigit()]
+
+
+def _refuse_foreign_debs(host: Host) -> None:
+    """apt would run their scripts, or upgrade them, on a node that is in service."""
+    paths = ("/var/lib/dpkg/status", *_journal(host))
+    states = {name: state for path in paths for name, _version, state in _dpkg_entries(host, path)}
+    if foreign := [name for name, state in states.items() if state in UNFINISHED_STATES and name not in PINNED]:
+        raise CommandError(
+            "Another installation has left packages unfinished. No package was changed",
+            where="dpkg",
+            found=", ".join(f"{name} is {states[name]}" for name in foreign),
+            next_step=NextStep(Manual("Finish or remove them as `dpkg --audit` describes"), ", ", THEN_RERUN),
+        )
 
 
 def is_interrupted(host: Host) -> bool:
@@ -137,11 +155,15 @@ class PackageTransactions:
         self._finish(record)
 
     def recover(self) -> None:
-        """Repair what an interrupted run has left. apt also cannot work after any other interrupted run of dpkg."""
+        """Repair what an interrupted run has left. Of another installation, only Kubernetes packages are repaired."""
         record = json_object(self.host.read_text(PACKAGE_RECORD))
-        journal = any(name.isdigit() for name in self.host.names("/var/lib/dpkg/updates"))
-        if not (is_interrupted(self.host) or journal or _unfinished_debs(self.host)):
+        if not (is_interrupted(self.host) or _journal(self.host) or _unfinished_debs(self.host)):
             return
+        # A download installs nothing, so it cannot have left a package unfinished.
+        if self.is_apt and not (record.get("names") or record.get("versions")):
+            # This waits for an installation that is still running, and runs no script.
+            self._require_lock(self._run(["apt-get", "check"]))
+            _refuse_foreign_debs(self.host)
         record = record or self._begin()
         if record.get("boot_id") != read_identity(self.host)["boot_id"]:
             self._discard_downloads()

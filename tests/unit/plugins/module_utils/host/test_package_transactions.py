@@ -136,6 +136,17 @@ def test_damage_without_a_record_is_repaired(node: Node, monkeypatch: pytest.Mon
     assert Path(host.real("/usr/bin/kubelet")) in synced
 
 
+@pytest.mark.system
+def test_the_users_unfinished_package_is_reported_and_left_alone(node: Node) -> None:
+    host, url = node
+    driver = "Package: gpu-driver\nStatus: install ok half-configured\nArchitecture: all\nVersion: 550\n\n"
+    status = f"{driver}{host.read_text('/var/lib/dpkg/status')}"
+    host.write("/var/lib/dpkg/status", status)
+    with pytest.raises(CommandError, match="gpu-driver is half-configured"):
+        call(host, url, NEW, install=False)
+    assert (host.read_text("/var/lib/dpkg/status"), host.exists(PACKAGE_RECORD)) == (status, False)
+
+
 class RpmHost(FakeHost):
     """A database with these packages. Each has one binary, which `rpm --verify` reports if it is empty."""
 
