@@ -23,6 +23,10 @@ argument_specs:
         description: Put the hand-built keepalived and HAProxy of an adopted cluster under kube_lb.
         type: bool
         default: false
+      adopt_vip_accept_losses:
+        description: Let O(adopt_vip) drop notify scripts, restricted binds and a backend's access rules.
+        type: bool
+        default: false
       adopt_vip_rollback:
         description: Restore the keepalived and HAProxy from before O(adopt_vip).
         type: bool

@@ -27,6 +27,7 @@ _DYNAMIC = re.compile(r"\s*[@$~]|[^#!]*\$\{")
 _SECTION = re.compile(r"global|defaults|frontend|backend|listen|peers|resolvers|userlist|mailers|program|ring|cache")
 _STATUS_PAGE = re.compile(r"stats (?:enable|uri)|monitor-uri|http-request use-service prometheus-exporter")
 _ROUTES = re.compile(r"(?:server|server-template|default_backend|use_backend) ")
+_ANY_ADDRESS = ("", "*", "0.0.0.0", "::", "[::]")  # noqa: S104 - only compared
 _FILTERS = re.compile(r"use_backend |tcp-request .*(?:reject|silent-drop)|bind .* (?:ssl|accept-proxy)\b")
 
 
@@ -37,6 +38,8 @@ class OriginalBalancer:
     # Why kube_lb cannot replace them, and what it would not carry over.
     refusals: list[str] = field(default_factory=list)
     losses: list[str] = field(default_factory=list)
+    # The losses that can cut off or expose the API.
+    hazards: list[str] = field(default_factory=list)
     vrid: int = 0
     version: int = 2
     advert_seconds: float = 1.0
@@ -81,8 +84,14 @@ def survey_keepalived(original: OriginalBalancer, lines: Sequence[str], vip: str
         original.refusals.append(f"keepalived has no VRRP instance for {vip}")
     else:
         original.refusals += _other_work(config, instance, vip)
-        hooks = (entry.words[0] for block in (instance, *config.named("vrrp_sync_group")) for entry in block.entries)
-        original.losses += sorted({f"keepalived's {word}" for word in hooks if word.startswith(("notify", "smtp"))})
+        blocks = (instance, config.block("global_defs"), *config.named("vrrp_sync_group"))
+        words = sorted({entry.words[0] for block in blocks for entry in block.entries})
+        original.losses += [f"keepalived's {word}" for word in words if word in ("smtp_alert", "track_interface")]
+        original.hazards += [
+            f"keepalived's {word}, which may be what moves the VIP at your provider,"
+            for word in words
+            if word.startswith(("notify", "vrrp_notify_fifo"))
+        ]
         try:
             original.vrid, original.version = int(instance.value("virtual_router_id")), _version(config, instance, vip)
             original.advert_seconds = float(instance.value("advert_int", "1"))
@@ -93,23 +102,35 @@ def survey_keepalived(original: OriginalBalancer, lines: Sequence[str], vip: str
         original.unicast_peers = [] if _is_strict(config, instance) else addresses_in(instance.block("unicast_peer"))
 
 
-def _sections(text: str) -> Iterator[tuple[str, list[str]]]:
+def _sections(text: str, *kinds: str) -> Iterator[tuple[str, list[str]]]:
     sections: list[tuple[str, list[str]]] = [("", [])]
     for words in filter(None, (line.partition("#")[0].split() for line in text.splitlines())):
         if _SECTION.fullmatch(words[0]):
             sections.append((" ".join(words[:2]), []))
         else:
             sections[-1][1].append(" ".join(words))
-    return (section for section in sections if section[0].startswith(("frontend", "listen")))
+    return (section for section in sections if section[0].startswith(kinds))
+
+
+def _restrictions(text: str, frontend: Sequence[str]) -> Iterator[str]:
+    """kube_lb accepts every client, on every address."""
+    for _bind, addresses, *options in (line.split() for line in frontend if line.startswith("bind ")):
+        hosts = {address.rpartition(":")[0].rpartition("@")[2] for address in addresses.split(",")}
+        if hosts.isdisjoint(_ANY_ADDRESS) or {"interface", "namespace"}.intersection(options):
+            yield f"HAProxy's restricted bind ({addresses}), which keeps the API off other interfaces,"
+    for name, lines in _sections(text, "backend", "defaults"):
+        if any(map(_FILTERS.match, lines)):
+            yield f"HAProxy's access rule in {name}"
 
 
 def survey_haproxy(original: OriginalBalancer, text: str, port: int) -> None:
     serves_api = False
-    for name, lines in _sections(text):
+    for name, lines in _sections(text, "frontend", "listen"):
         binds = [bind for line in lines if line.startswith("bind ") for bind in line.split()[1].split(",")]
         others = [bind for bind in binds if bind.rpartition(":")[2] != str(port)]
         if len(others) < len(binds):
             serves_api = True
+            original.hazards += _restrictions(text, lines)
             original.refusals += [f"HAProxy's {name} also listens on {bind}" for bind in others]
             filters = sorted({line.split()[0] for line in lines if _FILTERS.match(line)})
             original.refusals += [f"HAProxy's {name} filters or decrypts connections ({word})" for word in filters]

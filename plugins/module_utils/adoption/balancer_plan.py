@@ -14,7 +14,18 @@ from typing import Any
 
 from ..common.addresses import is_address
 from ..common.findings import Finding, fatal, warning
-from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playbook, RemoveHost, SetVariable, Shell
+from ..common.next_steps import (
+    OR,
+    THEN_RERUN,
+    AddHost,
+    Manual,
+    NextStep,
+    Playbook,
+    RemoveHost,
+    Rerun,
+    SetVariable,
+    Shell,
+)
 from ..common.text_tables import host_list
 from ..load_balancer.vip import interface_for, vrid
 from ..operation.plan import OperationPlan
@@ -50,6 +61,7 @@ class VipRequest:
     port: int
     bind_port: int
     rollback: bool = False
+    accepts_losses: bool = False
 
     @property
     def listed(self) -> dict[str, Balancer]:
@@ -116,14 +128,23 @@ def _services(request: VipRequest, machine: Machine) -> Iterator[Finding]:
             yield fatal(name, CHECK, f"{one.process or 'another process'} listens on port {one.port}", step)
 
 
+def _losses(request: VipRequest, name: str, original: OriginalBalancer) -> Iterator[Finding]:
+    """A takeover that has begun must be able to finish."""
+    is_accepted = request.accepts_losses or any(one.state != ORIGINAL for one in request.listed.values())
+    for found in (*original.losses, *(original.hazards if is_accepted else ())):
+        yield warning(name, CHECK, f"{found} is not carried over", "Nothing, unless you depend on it")
+    step = NextStep(KEEP_OWN, OR, ". If you do not need it, add ", Rerun(adopt_vip_accept_losses=True))
+    for found in () if is_accepted else original.hazards:
+        yield fatal(name, CHECK, f"{found} would be dropped", step)
+
+
 def _original(request: VipRequest, machine: Machine, original: OriginalBalancer) -> Iterator[Finding]:
     name, vip, balancer = machine.name, request.cluster.vip, request.balancers[machine.name]
     for found in original.refusals:
         yield fatal(
             name, CHECK, found, NextStep(Manual("Move everything else to other machines", name), OR, ". ", KEEP_OWN)
         )
-    for found in original.losses:
-        yield warning(name, CHECK, f"{found} is not carried over", "Nothing, unless you depend on it")
+    yield from _losses(request, name, original)
     if original.refusals:
         return
     if original.vrid == (balancer.vrid or vrid(vip)):

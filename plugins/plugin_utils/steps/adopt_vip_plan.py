@@ -57,4 +57,5 @@ class Step(OperationStep):
             if "balancer" in result
         }
         rollback = any(self.option(name, task_vars) for name in ("adopt_vip_rollback", "adopt_rollback"))
-        return plan_vip(VipRequest(cluster, balancers, options["port"], options["bind_port"], rollback))
+        accepts_losses = bool(self.option("adopt_vip_accept_losses", task_vars))
+        return plan_vip(VipRequest(cluster, balancers, options["port"], options["bind_port"], rollback, accepts_losses))

@@ -201,3 +201,18 @@ def test_a_rejected_line_does_not_show_the_password(tmp_path: Path, monkeypatch:
         machine.reach(BRIDGED)
     assert "Unmatched quote" in failed.value.found
     assert PASSWORD[:8] not in str(failed.value.result())
+
+
+@pytest.mark.parametrize(
+    ("path", "old", "new", "words"),
+    [
+        (INSTANCE, "virtual_router_id", "notify_master /bin/reroute\n virtual_router_id", "notify_master"),
+        (HAPROXY, f"*:{PORT}", f"{VIP}:{PORT}", "restricted bind"),
+        (HAPROXY, f"*:{PORT}", f"*:{PORT} interface eth1", "restricted bind"),
+        (HAPROXY, "server cp1", "tcp-request content reject unless { src 10.0.0.0/8 }\n server cp1", "access rule"),
+    ],
+)
+def test_losses_that_cut_off_or_expose_the_api(tmp_path: Path, path: str, old: str, new: str, words: str) -> None:
+    machine = Machine(tmp_path)
+    machine.edit(path, old, new)
+    assert [words in text for text in files.read_balancer(machine, VIP, PORT)["original"]["hazards"]] == [True]

@@ -148,3 +148,9 @@ def test_site_has_nothing_to_record_on_an_adopted_control_plane_that_runs_worklo
     assert patch == node_labels.plan_patch(node, by_site)
     assert patch is not None
     assert (list(patch), sorted(patch["metadata"])) == (["metadata"], ["annotations", "resourceVersion"])
+
+
+def test_a_dangerous_loss_needs_the_option() -> None:
+    given = request(original=replace(ORIGINAL_FILES, hazards=["a script"]))
+    assert [finding.level for finding in plan_vip(given).findings] == ["fatal"]
+    assert [finding.level for finding in plan_vip(replace(given, accepts_losses=True)).findings] == ["warning"]
