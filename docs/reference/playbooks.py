@@ -110,7 +110,9 @@ Different values at the same level are an error, with two exceptions: `upgrade_d
 
 An unknown extra variable that looks like a selector, such as `rolling_restart -e node=w1`, is refused if
 ignoring it would run the playbook on every machine. It is accepted if the playbook's own selector is set too, or if it
-is in a file and the playbook has no selector. Other unknown options get a warning with the right name.
+is in a file and the playbook has no selector. One that looks like a dry run, such as `-e dry_run=true`, is refused
+too: use `--check`. Any other unknown name on the command line gets a warning, unless your wrapper playbook or task file
+reads it.
 """
 # The introduction says these once, for all playbooks.
 USUAL_JSON = re.compile(r'on a line that starts with `\{"\w+":`')

@@ -21,14 +21,17 @@ class ExtraVariables:
 
     values: Mapping[str, Any] = field(default_factory=dict)
     typed: frozenset[str] = frozenset()
+    has_files: bool = False
 
 
 def read_extra_variables(loader: DataLoader) -> ExtraVariables:
     """Ansible keeps what it has loaded, so a file or a pipe is not read a second time."""
     values = load_extra_vars(loader)
     inline: dict[str, Any] = {}
-    for argument in context.CLIARGS.get("extra_vars") or ():
+    arguments = context.CLIARGS.get("extra_vars") or ()
+    for argument in arguments:
         if argument and not argument.startswith("@"):
             inline |= loader.load(argument) if argument.startswith("{") else parse_kv(argument)
     # A later file overrides an earlier argument.
-    return ExtraVariables(values, frozenset(name for name, value in inline.items() if values.get(name) == value))
+    typed = frozenset(name for name, value in inline.items() if values.get(name) == value)
+    return ExtraVariables(values, typed, any(argument.startswith("@") for argument in arguments))

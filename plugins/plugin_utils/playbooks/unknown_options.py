@@ -3,15 +3,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Find the extra variables that look like options, but that the playbook would ignore.
 
-Ignoring a selector can turn a run on one machine into a run on all of them, so that is refused. Everything else gets
-at most a warning, because users share one `-e @file` between playbooks and keep their own variables in it.
+Ignoring a selector can turn a run on one machine into a run on all of them, and ignoring a dry run makes it a real one.
+Both are refused. Any other typed name gets a warning. In a file, only a likely mistake does, because users share one
+`-e @file` between playbooks and keep their own variables in it.
 """
 
 from __future__ import annotations
 
 import difflib
+import json
+import os
+import re
 from collections.abc import Collection, Iterable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
@@ -32,7 +38,19 @@ SELECTOR_WORDS = (
     "limit",
     "only",
     "until",
+    "server",
+    "servers",
+    "worker",
+    "workers",
+    "hostname",
+    "nodename",
+    "exclude",
+    "skip",
 )
+# The names that users guess for a run that changes nothing, without separators.
+DRY_RUN = re.compile(r"(?:ansible)?(?:dry(?:run)?|check|preview|plan|noop|simulate|whatif|pretend|help)(?:mode|only)?")
+# A template, or a condition with its further lines.
+EXPRESSION = re.compile(r"\{[{%][\s\S]*?[%}]\}|(?:when|until|that|var):.*(?:\n +(?![ -]*[\w.]+:).*)*")
 # The similarity above which one name is probably a misspelling of another.
 SIMILAR = 0.85
 
@@ -50,18 +68,39 @@ def _without_prefix(name: str) -> str:
     return name.removeprefix(max(prefixes, key=len, default=""))
 
 
+def _letters(name: str) -> str:
+    """Return `dryrun` for `reboot_dry_run`, `dry-run` and `dryRun`."""
+    return re.sub("[-_]", "", _without_prefix(name.lower()))
+
+
 def _is_empty(value: object) -> bool:
     return value is None or value in ("", [])
 
 
+def own_words(playbooks: Iterable[str], given: Mapping[str, Iterable[str]]) -> set[str]:
+    """The words in the expressions of the user's playbooks and task files. given: each option's values, as JSON."""
+    values = (value for name, listed in given.items() if name.endswith("_tasks") for value in listed)
+    words: set[str] = set()
+    for name in (*playbooks, *(name for value in values for name in as_names(json.loads(value)))):
+        with suppress(OSError, ValueError):
+            path = Path(os.path.expanduser(name)).resolve()
+            if path.is_file() and path.parent != specs.PLAYBOOKS.resolve():
+                words.update(re.findall(r"\w+", " ".join(EXPRESSION.findall(path.read_text("utf-8", "replace")))))
+    return words
+
+
 @dataclass(frozen=True)
 class UnknownOptions:
-    """inputs: the names of the role variables. inventory_names: those of the inventory's hosts and groups."""
+    """inputs: the names of the role variables. inventory_names: those of the inventory's hosts and groups.
+
+    own_words: the names that the user's playbooks and task files may read.
+    """
 
     playbook: str
     extra: ExtraVariables
     inputs: Collection[str]
     inventory_names: Collection[str]
+    own_words: Collection[str] = ()
 
     def check(self, given: Collection[str]) -> list[str]:
         """Raise InputError if the run would be wider than intended, and return the warnings otherwise.
@@ -70,12 +109,9 @@ class UnknownOptions:
         """
         accepted = specs.by_spelling(specs.accepted_options(self.playbook))
         selectors_set = [name for name in given if "selects" in accepted[name]]
-        unknown = [
-            name
-            for name, value in self.extra.values.items()
-            if name not in accepted and name not in self.inputs
-            if not name.startswith(("ansible_", "_")) and not _is_empty(value)
-        ]
+        foreign = [name for name in self.extra.values if name not in accepted and name not in self.inputs]
+        self._refuse_dry_run(foreign)
+        unknown = [name for name in foreign if not name.startswith(("ansible_", "_")) and not self._is_cleared(name)]
         selectors = [name for name in unknown if self._looks_like_selector(name)]
         if widening := [name for name in selectors if self._would_widen(name, selectors_set)]:
             raise self._refusal(widening)
@@ -87,6 +123,29 @@ class UnknownOptions:
             f"{self.playbook} has no option {name}, and ignores it. {text}." for name, text in advice.items() if text
         ]
 
+    def _is_cleared(self, name: str) -> bool:
+        """An empty value turns a file's variable off. Without a file, it may be an unset variable of the shell."""
+        return _is_empty(self.extra.values[name]) and (self.extra.has_files or name not in self.extra.typed)
+
+    def _is_meant_for_us(self, name: str) -> bool:
+        return name in self.extra.typed and name not in self.own_words
+
+    def _refuse_dry_run(self, names: Iterable[str]) -> None:
+        """The user's own tasks may honor a `dry_run` that is true, but the playbook around them would not."""
+        for name in names:
+            is_on = str(self.extra.values[name]).lower() in ("true", "yes", "on", "1")
+            if (
+                DRY_RUN.fullmatch(_letters(name))
+                and not self._is_cleared(name)
+                and (is_on or self._is_meant_for_us(name))
+            ):
+                raise InputError(
+                    f"{self.playbook} has no option {name}, and would make a real run. Nothing was changed",
+                    where=f"playbook quorum.kubeadm.{self.playbook}",
+                    found=f"the extra variable {name}",
+                    next_step="Remove or rename it. To see the plan without changing anything, use --check",
+                )
+
     def _looks_like_selector(self, name: str) -> bool:
         known = specs.all_playbook_options()
         if name in known:
@@ -94,9 +153,10 @@ class UnknownOptions:
         word = _without_prefix(name)
         if word != name and word in SELECTOR_WORDS:
             return True
-        # Such a name may be the user's own, so its value decides.
         selectors = [spelling for spelling, option in known.items() if "selects" in option]
-        return bool(name in SELECTOR_WORDS or _closest(name, selectors)) and self._names_machines(name)
+        is_similar = _letters(name) in SELECTOR_WORDS or bool(_closest(name, selectors))
+        # If the name may be the user's own, its value decides.
+        return is_similar and (self._is_meant_for_us(name) or self._names_machines(name))
 
     def _names_machines(self, name: str) -> bool:
         value = self.extra.values[name]
@@ -141,7 +201,12 @@ class UnknownOptions:
             return "" if is_set and self._is_shared(name) else f"Use {meant}"
         if name in specs.all_playbook_options() and name in self.extra.typed:
             return f"It is an option of {', '.join(specs.playbooks_with(name))}"
-        return ""
+        if not self._is_meant_for_us(name):
+            return ""
+        variable = _closest(name, self.inputs) or _closest(
+            f"kube_{re.sub('^(kubernetes|k8s)_', '', name)}", self.inputs
+        )
+        return f"Use {variable}" if variable else "If it is your own variable, pass it in a file: -e @FILE"
 
     def _intended_option(self, name: str, options: Mapping[str, Mapping[str, Any]]) -> str:
         """Return the option that the user probably meant, or ""."""

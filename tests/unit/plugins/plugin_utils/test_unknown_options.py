@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import json
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -12,7 +14,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import ExtraVariables
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.unknown_options import UnknownOptions
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.unknown_options import UnknownOptions, own_words
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import all_options
 
 CHANGE_ALL = [name for name in specs.public_playbooks() if specs.entry(name).get("changes_all_machines")]
@@ -20,7 +22,7 @@ CHANGE_ALL = [name for name in specs.public_playbooks() if specs.entry(name).get
 
 def check(playbook: str, file: dict[str, Any] | None = None, inventory: str = "", **typed: Any) -> list[str]:
     """inventory: an option that the inventory sets."""
-    extra = ExtraVariables((file or {}) | typed, frozenset(typed))
+    extra = ExtraVariables((file or {}) | typed, frozenset(typed), bool(file))
     accepted = specs.by_spelling(specs.accepted_options(playbook))
     given = [name for name in accepted if extra.values.get(name) or name == inventory]
     return UnknownOptions(playbook, extra, all_options(), {"cp1", "w1", "w2", "ingress"}).check(given)
@@ -89,6 +91,9 @@ def test_a_shared_file_works_with_playbooks_that_have_no_selector(playbook: str)
         ("reboot", "upgrade_allow_downtime", "Use allow_downtime"),
         ("reboot", "batch", "Use roll_batch"),
         ("reboot", "drain_polcy", "Use drain_policy"),
+        ("upgrade", "kubernetes_version", "Use kube_version"),
+        ("init", "cni", "Use kube_cni"),
+        ("site", "ticket", "If it is your own variable, pass it in a file: -e @FILE"),
         ("verify", "rotate_drop", "It is an option of rotate_ca"),
     ],
 )
@@ -99,4 +104,33 @@ def test_other_unknown_options_get_a_warning(playbook: str, name: str, advice: s
 @pytest.mark.parametrize("playbook", specs.public_playbooks())
 def test_role_inputs_and_the_users_own_variables_get_no_warning(playbook: str) -> None:
     own = {"ansible_host": "w1", "ntp_hosts": "w1", "etcd_hosts": "cp1", "target": "production", "notes": "w1"}
-    assert check(playbook, **own, site_name="a", ticket=1, **dict.fromkeys(all_options(), "w1")) == []
+    assert check(playbook, {**own, "site_name": "a", "dry_run": False}, **dict.fromkeys(all_options(), "w1")) == []
+
+
+@pytest.mark.parametrize("value", ["true", "false", ""])
+@pytest.mark.parametrize(
+    "name", ["dry_run", "dryRun", "dry-run", "check", "ansible_check_mode", "reboot_plan_only", "help"]
+)
+def test_a_dry_run_is_refused_whatever_its_value(name: str, value: Any) -> None:
+    with pytest.raises(InputError, match="use --check"):
+        check("reboot", **{name: value})
+
+
+@pytest.mark.parametrize("value", ["10.0.0.22", "w9", ""])
+def test_a_typed_selector_is_refused_whatever_its_value(value: str) -> None:
+    with pytest.raises(InputError, match="every machine"):
+        check("reboot", host=value)
+
+
+def test_the_variables_of_a_task_file_keep_working_except_for_a_dry_run(tmp_path: Path) -> None:
+    tasks = tmp_path / "tasks.yml"
+    tasks.write_text("- command: flash {{ target }}\n  when:\n    - not dry_run\n- name: Check the host\n")
+    words = own_words(["quorum.kubeadm.maintain"], {"roll_drained_tasks": [json.dumps(str(tasks))]})
+
+    def warnings(**typed: str) -> list[str]:
+        return UnknownOptions("maintain", ExtraVariables(typed, frozenset(typed)), (), (), words).check([])
+
+    assert warnings(target="bios", dry_run="false") == []
+    for typed in ({"dry_run": "true"}, {"host": "a"}):
+        with pytest.raises(InputError):
+            warnings(**typed)
