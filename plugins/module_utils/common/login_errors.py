@@ -6,9 +6,11 @@
 from __future__ import annotations
 
 from .host_keys import host_key_step
-from .next_steps import OR, THEN_RERUN, Manual, NextStep
+from .next_steps import OR, THEN_RERUN, Manual, NextStep, SetVariable
 
 PROMPT_TIMEOUT = "waiting for privilege escalation prompt"
+NOT_ROOT = "Ansible does not run as root on this host, because ansible_become is not enabled"
+ENABLE_BECOME = NextStep(SetVariable("ansible_become", True), " for it, ", THEN_RERUN)
 
 
 def sudo_prompt_step(problem: str) -> NextStep:
@@ -26,5 +28,5 @@ def sudo_prompt_step(problem: str) -> NextStep:
 
 
 def login_step(problem: str) -> NextStep:
-    """problem: why a host could not be read. Empty unless it is a rejected host key or a timeout of sudo."""
-    return host_key_step(problem) or sudo_prompt_step(problem)
+    """problem: why a host could not be read. Empty unless it is a rejected host key or a problem with sudo."""
+    return ENABLE_BECOME if NOT_ROOT in problem else host_key_step(problem) or sudo_prompt_step(problem)

@@ -12,7 +12,13 @@ from typing import Any
 from ansible.plugins.action.normal import ActionModule as NormalAction
 from ansible.plugins.loader import connection_loader, test_loader
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.down_hosts import connecting, running_playbook
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.login_errors import ENABLE_BECOME, NOT_ROOT
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.down_hosts import (
+    SshRecord,
+    connecting,
+    running_playbook,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.timeout_factor import TimeoutsAction
 
@@ -24,7 +30,8 @@ test_loader.get("defined")
 class CollectionAction(TimeoutsAction):
     """Scales the module's timeouts by kube_timeout_factor, and adds deprecated return values to its result.
 
-    It does not connect to a host that this run has found to be down, unless WAITS_FOR_HOST is set.
+    It does not connect to a host that this run has found to be down, unless WAITS_FOR_HOST is set. In the
+    collection's playbooks, it runs no module without root, because unreadable files would look like faults.
     """
 
     TRANSFERS_FILES = False
@@ -35,11 +42,17 @@ class CollectionAction(TimeoutsAction):
         if self.timeout_factor > 1:
             arguments = kwargs.get("module_args")
             kwargs["module_args"] = self.with_timeouts(module, self._task.args if arguments is None else arguments)
-        with self._unless_down(kwargs.get("task_vars") or {}):
+        task_vars = kwargs.get("task_vars") or {}
+        with self._unless_down(task_vars) as record:
+            # A task may be delegated to a machine outside the cluster, such as kube_api_via, which needs no root.
+            if record and not (
+                self._connection.become or self._task.delegate_to or record.logs_in_as_root(self._connection)
+            ):
+                return {"failed": True, **InputError(NOT_ROOT, next_step=ENABLE_BECOME).result()}
             result = super()._execute_module(*args, **kwargs)
         return add_old_results(module, result)
 
-    def _unless_down(self, task_vars: Mapping[str, Any]) -> AbstractContextManager[None]:
+    def _unless_down(self, task_vars: Mapping[str, Any]) -> AbstractContextManager[SshRecord | None]:
         playbook = running_playbook(task_vars)
         if not playbook or self._connection.transport != "ssh":
             return nullcontext()

@@ -13,6 +13,7 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import os
+import re
 import time
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -69,6 +70,17 @@ class SshRecord:
                 with new_file(str(self.down), sync=False) as stream:
                     stream.write(error.encode(errors="replace"))
 
+    def logs_in_as_root(self, connection: Any) -> bool:
+        """The user may come from SSH's own configuration, so only the host knows. An unclear answer counts as root."""
+        known = self.up.with_suffix(".root")
+        if connection.get_option("remote_user") == "root" or known.exists():
+            return True
+        if re.search(rb"^uid=[1-9]", connection.exec_command("id", sudoable=False)[1], re.MULTILINE):
+            return False
+        with contextlib.suppress(OSError):
+            known.touch()
+        return True
+
     def probe(self, options: Mapping[str, Any], factor: int) -> None:
         """Probe the host, unless its state is known."""
         if not (self.up.exists() or self.error()):
@@ -76,7 +88,7 @@ class SshRecord:
 
 
 @contextlib.contextmanager
-def connecting(connection: Any, playbook: str, host: str, factor: int, *, always: bool) -> Iterator[None]:
+def connecting(connection: Any, playbook: str, host: str, factor: int, *, always: bool) -> Iterator[SshRecord]:
     """Wrap a module call over SSH. It fails at once if the host is down, with the error that Ansible would raise.
 
     always: connect anyway, because the task waits for the host to come up.
@@ -88,7 +100,7 @@ def connecting(connection: Any, playbook: str, host: str, factor: int, *, always
         if error := record.error():
             raise AnsibleConnectionFailure(error)
     try:
-        yield
+        yield record
     except AnsibleConnectionFailure as exc:
         record.note(str(exc))
         raise

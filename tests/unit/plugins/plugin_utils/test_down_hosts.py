@@ -14,6 +14,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from unittest.mock import MagicMock
 
 import pytest
 from ansible import constants
@@ -147,3 +148,16 @@ def test_a_run_connects_once_to_a_dead_host_until_it_waits_for_it(tmp_path: Path
     )
     assert done.returncode == 0, done.stdout + done.stderr
     assert sorted((tmp_path / "before").read_text().split()) == ["alias-cp1", "alias-cp2", "alias-cp3"]
+
+
+@pytest.mark.parametrize(
+    ("user", "answer", "is_root", "questions"),
+    [("root", b"", True, 0), (None, b"uid=0(root)", True, 1), ("ops", b"Welcome\nuid=1000(ops)", False, 2)],
+)
+def test_the_host_says_whether_the_login_is_root(
+    tmp_path: Path, user: str | None, answer: bytes, is_root: bool, questions: int
+) -> None:
+    record, connection = SshRecord(tmp_path / "a.up", tmp_path / "a.down"), MagicMock()
+    connection.get_option.return_value, connection.exec_command.return_value = user, (0, answer, b"")
+    assert [record.logs_in_as_root(connection) for _task in range(2)] == [is_root] * 2
+    assert connection.exec_command.call_count == questions
