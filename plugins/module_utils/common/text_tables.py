@@ -10,7 +10,6 @@ import textwrap
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
-from typing import Any
 
 from .findings import FATAL, Finding
 from .next_steps import alternatives_of
@@ -35,7 +34,7 @@ HOSTS_SHOWN = 30
 MIN_WIDTH = 60
 COLUMN_LIMIT = 30
 REFUSAL = "Preflight found "
-UNBREAKABLE = "\N{NO-BREAK SPACE}"
+UNBREAKABLE, LINE_END = "\N{NO-BREAK SPACE}", "\N{LINE SEPARATOR}"
 
 
 def natural(name: str) -> list[tuple[int, int, str]]:
@@ -61,13 +60,25 @@ def aligned(rows: Sequence[Sequence[str]], *, numbers: bool = False) -> list[str
     return lines
 
 
-def wrap(text: str, width: int, **indents: Any) -> list[str]:
-    """Wrap a text without breaking the commands of a NextStep, so that they can be pasted."""
+def wrap(text: str, width: int, initial_indent: str = "", subsequent_indent: str = "") -> list[str]:
+    """Wrap a text so that the commands of a NextStep can be pasted: each is unbroken, and ends its line."""
     commands = {str(action) for actions in alternatives_of(text) for action in actions if action.IS_COMMAND}
-    for command in sorted(commands, key=len, reverse=True):
-        text = text.replace(command, command.replace(" ", UNBREAKABLE))
-    lines = textwrap.wrap(text, width, break_long_words=False, break_on_hyphens=not commands, **indents)
+    if commands:
+        choices = "|".join(map(re.escape, sorted(commands, key=len, reverse=True)))
+        text = re.sub(rf"({choices})([.,;]?(?: |$))?", _unbroken, text)
+    wrapper = textwrap.TextWrapper(
+        width, initial_indent, subsequent_indent, break_long_words=False, break_on_hyphens=not commands
+    )
+    lines = []
+    for part in text.split(LINE_END):
+        lines += wrapper.wrap(part)
+        wrapper.initial_indent = subsequent_indent
     return [line.replace(UNBREAKABLE, " ") for line in lines]
+
+
+def _unbroken(match: re.Match[str]) -> str:
+    """The sentence's punctuation would become part of the last argument."""
+    return match[1].replace(" ", UNBREAKABLE) + (LINE_END if match[2] else "")
 
 
 def table(header: Sequence[str], rows: Sequence[Sequence[str]], width: int) -> list[str]:

@@ -56,7 +56,10 @@ def without_repetition(result: dict[str, Any]) -> dict[str, Any]:
 
 
 def show_plan(messages: RunContext, plan: OperationPlan, hosts: int, *, reports_no_findings: bool = True) -> None:
-    if plan.findings or reports_no_findings:
+    """A refusal comes last, so that a long plan does not push it off the screen."""
+    if not plan.is_refused and (plan.findings or reports_no_findings):
         show_findings(messages, plan.findings, hosts)
     if plan.lines:
         messages.display(plan.text(table_width(messages.screen)))
+    if plan.is_refused:
+        show_findings(messages, sorted(plan.findings, key=lambda finding: finding.level == FATAL), hosts)
