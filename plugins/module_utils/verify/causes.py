@@ -111,6 +111,7 @@ LAYERS = (
     Layer("proxy upstream", PROXY_CLIENTS, check="local proxy", pattern=NO_API_SERVER),
     Layer("local proxy", PROXY_CLIENTS),
     Layer("api access", PODS),
+    Layer("api service"),
     Layer("kube-controller-manager", (), ("controllers", "workload")),
     Layer("kube-scheduler", (), ("scheduling", "workload")),
     Layer("controllers", (), ("coredns", "service", "dns", *NEW_PODS)),

@@ -31,6 +31,7 @@ from .checks import (
     has_failed,
 )
 from .cloud import CLOUD_CHECK, blocks_dns, check_cloud_provider
+from .cluster_health import MIRROR_PODS
 from .dns import PODS, check_dns, excuse_stranded_dns
 from .kubelet_csr import CSRS, check_serving_certificates
 from .last_drill import CONFIG_MAP, check_last_drill, parse_history
@@ -38,6 +39,7 @@ from .leftovers import check_leases, fail_removed
 from .nodes import check_nodes, check_zones, lacks_network
 from .probe_errors import CHECK as PROBE_CHECK
 from .probe_pods import ProbePods, choose_nodes
+from .service_endpoints import SLICE, dead_endpoint_row, unknown_endpoints
 from .static_pods import check_api_versions
 from .webhooks import check_webhooks
 
@@ -90,7 +92,7 @@ class ClusterChecks:
             deployments = api.list(DEPLOYMENTS)
             if not self.report_addons:
                 self.has_addons = bool(deployments or api.get(ANY_RECORD).get("items"))
-            dns = api.list(PODS)
+            dns, endpoints = api.list(PODS), self._service_endpoints(api)
             leases = [str(raw["metadata"]["name"]) for raw in self._without_due(api.list(LEASES))]
         except (ApiError, UnreachableError) as exc:
             step = exc.next_step or "Check the API servers and the load balancers"
@@ -98,7 +100,7 @@ class ClusterChecks:
             return [row, *self._apis()]
         rows = check_nodes(self.nodes, self.expected) + check_zones(self.nodes, self.expected) + self._apis()
         rows = fail_removed(rows + check_leases(leases, [node.name for node in self.nodes]), self.expected.absent)
-        rows += check_serving_certificates(requests, self.expected.nodes)
+        rows += endpoints + check_serving_certificates(requests, self.expected.nodes)
         rows += check_cloud_provider(self._own_nodes(), dns)
         rows += (
             []
@@ -111,6 +113,12 @@ class ClusterChecks:
         rows += check_webhooks(api.get)
         rows += check_last_drill(drills, self.now())
         return rows + check_tokens(tokens, self.now()) + check_certs_secret(certs)
+
+    def _service_endpoints(self, api: KubeApi) -> list[Row]:
+        addresses = [node.address for node in self.nodes if node.name in self.expected.control_planes]
+        unknown = unknown_endpoints(_find(api, SLICE) or {}, addresses)
+        dead = [address for address, url in unknown.items() if not self.check_readyz(address, url).status]
+        return [dead_endpoint_row(address, api.list(MIRROR_PODS)) for address in dead]
 
     def _without_due(self, objects: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
         return [raw for raw in objects if raw["metadata"]["name"] not in self.expected.due]

@@ -78,6 +78,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.local_proxie
     check_local_proxies,
     mark_outside_failures,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.service_endpoints import without_private_endpoints
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
     BACKUP_STATUS,
@@ -202,6 +203,7 @@ def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dic
     rows += causes.advisory(diagnosis) if depth == causes.ADVISORY else diagnosis
     listed = [row.result() for row in (*rows, *_proxy_rows(hosts, depth))]
     returned = [row for result in (cluster, addons) for row in result.get("rows") or []]
+    returned = without_private_endpoints(returned, [hosts.results.get(name) for name in args["control_planes"]])
     listed += [with_kubelet_log({**row, **{key: str(row[key]) for key in COLUMNS}}, hosts) for row in returned]
     expected = dict.fromkeys((*hosts.nodes, *hosts.balancers, *hosts.etcd))
     unchecked = [name for name in expected if name not in hosts.results and name not in due]

@@ -22,6 +22,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks impor
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_manifests import ProbeSpec
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_pods import ProbePods
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.service_endpoints import (
+    SLICE,
+    without_private_endpoints,
+)
 from tests.unit.doubles.api import FakeApi
 from tests.unit.doubles.clock import FakeClock
 
@@ -255,3 +259,20 @@ def test_dns_may_be_down_only_if_all_its_pods_are_on_lost_nodes(nodes: list[str]
     pods = [{"spec": {"nodeName": name}} for name in nodes]
     rows = subject.excuse_stranded_dns([fail("dns", 999), fail("service", 999)], pods, {"cp2", "cp3"})
     assert [row.status for row in rows] == [status, "fail"]
+
+
+def test_the_service_kubernetes_must_not_list_a_dead_address() -> None:
+    api, dead, behind_nat = api_with(NODES), "192.0.2.99", "198.51.100.1"
+    endpoints = [{"addresses": [address]} for address in ("192.0.2.11", dead, behind_nat)]
+    api.objects[SLICE] = {"endpoints": endpoints, "ports": [{"port": 6443}]}
+    spec = {"nodeName": "cp2", "containers": [{"command": [f"--advertise-address={dead}"]}]}
+    api.add(
+        "/api/v1/namespaces/kube-system/pods",
+        {"metadata": {"name": "a", "labels": {"tier": "control-plane"}}, "spec": spec},
+    )
+    made, _asked = checks(api)
+    made.check_readyz = lambda name, url: ReadyzResponse(name, url, 0 if dead in url else 200, "")
+    (row,) = [row.result() for row in made.run_checks(0) if row.status == "fail"]
+    assert (row["subject"], row["next_step"].endswith("rolling_restart -i INVENTORY -e nodes=cp2")) == (dead, True)
+    assert without_private_endpoints([row], [None]) == [row]
+    assert without_private_endpoints([row], [{"addresses": [{"address": dead}]}]) == []
