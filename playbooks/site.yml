@@ -40,8 +40,8 @@
   ansible.builtin.import_playbook: verify.yml
   vars:
     __imported: true
-    # With new machines, --check ends after the plan.
-    verify_skipped: "{{ ansible_check_mode and groups['kube_site_present'] is undefined }}"
+    # With new machines, --check ends after the plan. Hosts with pending changes cannot match the inventory yet.
+    verify_skipped: "{{ ansible_check_mode and ('kube_site_present' not in groups or 'kube_site_changed' in groups) }}"
     # The plan has read the facts of all hosts, and this run has just configured the load balancers.
     verify_hosts: "{{ groups['kube_site_changed'] | default([]) }}"
     verify_balancers: []

@@ -14,6 +14,7 @@
             {{ __outcome.outdated_units[inventory_hostname] | join(' and ') }} on {{ inventory_hostname }} must restart to use
             the new settings. site does not restart running nodes, because it would restart all of them at once
           next: [{playbook: rolling_restart}]
+          fail: "{{ not ansible_check_mode }}"
       when: __outcome.outdated_units[inventory_hostname] is truthy
 
 - name: Verify | Show how to reach the cluster

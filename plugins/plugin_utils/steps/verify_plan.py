@@ -103,6 +103,8 @@ class Step(PlanAction):
         running = running_version(layout["control_planes"], hostvars) if options["running_version"] else ""
         version = running or options["version"]
         etcd = etcd_from_plan(layout["etcd_hosts"], hostvars, task_vars["groups"])
+        # In check mode, the other playbook has not applied the backup settings.
+        is_preview = options["imported"] and task_vars.get("ansible_check_mode")
         due = options["due"]
         if due is None:
             playbook = result_of(task_vars, [PLAYBOOK_OPTIONS]).get("playbook", "")
@@ -121,7 +123,7 @@ class Step(PlanAction):
             "etcd_machines": [name for name in layout["etcd_machines"] if name in layout["etcd_hosts"]],
             "backup_hosts": [
                 name
-                for name in (() if options["scope"] else layout["backups"])
+                for name in (() if options["scope"] or is_preview else layout["backups"])
                 if name not in due and boolean(hostvars[name].get("etcd_backup_enabled", False), strict=False)
             ],
         }
