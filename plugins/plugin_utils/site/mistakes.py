@@ -14,6 +14,7 @@ from ansible import context
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import validators as read
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import is_address
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding, fatal
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
     NextStep,
@@ -74,7 +75,9 @@ class Mistakes:
             if option in options
             and ArgumentSpecValidator({name: {"type": kind}}).validate({name: options[option]}).error_messages
         }
-        if needs_vip and NOT_IN_A_HOST.search(str(options.get("vip") or "")):
+        vip = str(options.get("vip") or "")
+        # Even with a preflight, the run connects to the VIP's URL first.
+        if (needs_vip and NOT_IN_A_HOST.search(vip)) or (":" in vip and not is_address(vip)):
             invalid["kube_vip"] = (options["vip"], "an IP address like 192.0.2.10")
         findings = [
             fatal("", causes.INPUT, f"{name} is {read.show(value)}", NextStep(SetVariable(name), f" to {allowed}"))

@@ -37,13 +37,13 @@ def _has_name(url: str) -> bool:
 
 
 def _one_answers(endpoints: Iterable[str], timeout: float, answers: Collection[int]) -> bool:
-    """Connect to all at once, until the first machine answers. Names that cannot be resolved do not answer."""
+    """Connect to all at once, until the first machine answers. An invalid URL or an unknown name does not."""
     with ExitStack() as stack, selectors.DefaultSelector() as waiting:
         for url in endpoints:
-            parts = urlsplit(url)
             try:
+                parts = urlsplit(url)
                 address = socket.getaddrinfo(parts.hostname, parts.port or 443, type=socket.SOCK_STREAM)[0]
-            except OSError:
+            except (OSError, ValueError):
                 continue
             connection = stack.enter_context(socket.socket(*address[:3]))
             connection.setblocking(False)
