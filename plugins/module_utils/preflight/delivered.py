@@ -51,8 +51,8 @@ def name_servers(context: PreflightContext) -> Iterator[Finding]:
         usable = [other for other, names in known.items() if names and not any(map(_is_loopback, names))]
         step = f"Add a name server that pods can reach to {path}: nameserver ADDRESS"
         if usable:
-            step = SetVariable("kube_control_plane_kubelet_config").saying(
-                f"Point the kubelet at {usable[0]}: kube_control_plane_kubelet_config: {{resolvConf: {usable[0]}}}"
+            step = SetVariable("kubelet_config", host=host.name).saying(
+                f"Point the kubelet at {usable[0]}, for this host only: kubelet_config: {{resolvConf: {usable[0]}}}"
             )
         yield Finding(host.name, "resolver", context.severity(host.name), found, step)
 

@@ -58,7 +58,7 @@ def test_name_servers_that_pods_cannot_reach(tmp_path: Path, etc: str, resolved:
 def test_the_advice_names_a_file_with_usable_servers_and_a_running_node_is_only_told(tmp_path: Path) -> None:
     files = {"etc/resolv.conf": "nameserver 127.0.0.1\n", NETWORK_MANAGER[1:]: "nameserver 10.0.0.2\n"}
     finding = world_with(facts(tmp_path, **files), existing()).only_finding("resolver", "warning")
-    assert f"kube_control_plane_kubelet_config: {{resolvConf: {NETWORK_MANAGER}}}" in finding.next_step
+    assert f"for this host only: kubelet_config: {{resolvConf: {NETWORK_MANAGER}}}" in finding.next_step
 
 
 def test_whoever_uses_the_package_manager_is_named(tmp_path: Path) -> None:
