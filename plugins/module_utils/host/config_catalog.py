@@ -30,6 +30,7 @@ KUBELET, RUNTIME, HAPROXY, KEEPALIVED = "kubelet", "containerd", "haproxy", "kee
 TEXT, FLAGS, KUBECONFIG, MANIFEST = "text", "flags", "kubeconfig", "manifest"
 PUBLIC_PEM, BINARY, OPAQUE = "public pem", "binary", "opaque"
 UNIT_FOLDERS = tuple(f"/{top}/systemd/{name}" for top in ("etc", "run") for name in ("system", "system.control"))
+CALICO_CONFIG = "/etc/cni/net.d/10-calico.conflist"
 FLANNEL_SUBNET = "/run/flannel/subnet.env"
 
 

@@ -34,17 +34,23 @@ def restore_keys(host: str, paths: Collection[str]) -> NextStep:
     return NextStep(copy, OR, ", or from the PKI archive of a backup")
 
 
+def copy_step(host: str, paths: Collection[str], source: str) -> NextStep:
+    return NextStep(
+        f"Copy from {source}: ", Playbook("repair_node", nodes=host, repair_files=paths, repair_source=source)
+    )
+
+
 def rejoins(damaged: Collection[str]) -> bool:
     """Whether a worker with these damaged files has to join again."""
     return any(path in damaged for path in files.FROM_JOIN)
 
 
-def repair_step(host: str, damaged: Collection[str], *, is_worker: bool) -> NextStep:
-    """The step for the files that the other repairs depend on."""
+def repair_step(host: str, damaged: Collection[str], *, is_worker: bool, source: str = "") -> NextStep:
+    """The step for the files that the other repairs depend on. source: a host with the right shared keys."""
     if is_worker and rejoins(damaged):
         return NextStep("Join it again: ", Playbook("site"))
-    if keys := [path for path in damaged if path in (*files.SHARED_KEYS, files.ENCRYPTION_KEYS)]:
-        return restore_keys(host, keys)
+    if keys := [path for path in damaged if path in files.SHARED_FILES]:
+        return copy_step(host, keys, source) if source else restore_keys(host, keys)
     if files.disposable(damaged):
         return NextStep("Have the kubelet's files created again: ", Playbook("repair_node", nodes=host))
     rebuild = NextStep(

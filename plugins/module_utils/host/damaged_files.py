@@ -45,6 +45,7 @@ SIGNED_BY: dict[Pair, tuple[Pair, ...]] = {
 }
 SHARED_KEYS = tuple(path for pair in SIGNED_BY for path in pair)
 ENCRYPTION_KEYS = "/etc/kubernetes/encryption/config.yaml"
+SHARED_FILES = (*SHARED_KEYS, ENCRYPTION_KEYS)
 CERTIFICATES = tuple(path for pairs in SIGNED_BY.values() for pair in pairs for path in pair)
 KUBECONFIGS = tuple(
     f"/etc/kubernetes/{name}.conf"

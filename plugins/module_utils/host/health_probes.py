@@ -18,7 +18,7 @@ from typing import Any
 
 from ..common.http_client import Connection, answered, probe, ready_url
 from ..common.log_lines import last_errors
-from ..common.paths import CA_ROTATION, HAPROXY_SOCKET, STATIC_PODS
+from ..common.paths import HAPROXY_SOCKET, STATIC_PODS
 from ..common.units import EVICTION_GUARD_STATUS
 from ..errors import UnreachableError
 from ..load_balancer.haproxy_socket import AdminSocket
@@ -31,7 +31,6 @@ from .kubelet_dropins import read_effective_config
 from .old_logs import old_log_bytes
 from .outdated_pods import read_outdated_pods
 from .pod_addresses import leaked_reservations
-from .shared_keys import read_key_marks
 
 DISKS = ("/etc", "/var/lib/containerd", "/var/lib/etcd", "/var/lib/kubelet", "/var/log")
 KUBELET_FIELDS = ("evictionHard", "mergeDefaultEvictionSettings", "failSwapOn")
@@ -73,8 +72,7 @@ def read_health(host: Host, node: Mapping[str, Any]) -> dict[str, Any]:
             name: process.pid for name, found in daemons.items() for process in found if process.state == "T"
         },
         "errors": errors,
-        # A CA rotation changes the keys one host at a time.
-        "key_marks": {} if host.exists(CA_ROTATION) else read_key_marks(host),
+        "key_marks": node["kubernetes"].get("key_marks", {}),
         "outdated_pods": read_outdated_pods(host, static_pods, time.time()),
         "leaked_addresses": 0 if "containerd" in errors else len(leaked_reservations(host)),
         "eviction_guard": read_guard_status(host, time.monotonic()),

@@ -39,6 +39,8 @@ REPAIRS = (
     "restore_etcd",
     "startup",
 )
+KUBERNETES_FILES = ("/etc/kubernetes/", "/var/lib/kubelet/")
+BALANCER_FILES = ("/etc/haproxy/", "/etc/keepalived/", "/usr/libexec/keepalived/")
 # repair_node would start the services that such an operation has stopped.
 STOPS_SERVICES = ("repair_node",)
 # These return a machine to service that any playbook has left out.
@@ -94,6 +96,8 @@ class Operation:
     other_paths: tuple[str, ...] = ()
     # The condition under which it is safe to delete a record that cannot be resumed.
     stale_if: str = ""
+    # The beginnings of the paths that it edits, which repair_files must leave alone. By default, all.
+    edits: tuple[str, ...] = ("/",)
 
     def allows(self, playbook: str) -> bool:
         if playbook in self.resumed_by:
@@ -124,6 +128,7 @@ def _marker(name: str, title: str, resumed_by: tuple[str, ...], stages: tuple[st
         advice=advice,
         stages=stages,
         permits=DURING_MARKER,
+        edits=KUBERNETES_FILES,
         permits_elsewhere=("move_node",),
         stale_if=f"the node is Ready and {paths.STATIC_PODS_KEPT} is empty",
     )
@@ -156,6 +161,7 @@ CA_ROTATION = Operation(
     ),
     permits=("maintain", "reboot", "shutdown"),
     permits_balancers=True,
+    edits=(*KUBERNETES_FILES, *BALANCER_FILES),
     config_map="quorum-kubeadm-ca-rotation",
     stale_if=f"no control plane has {paths.CA_ROTATION}",
 )
@@ -179,6 +185,7 @@ VIP_TAKEOVER = Operation(
     advice=Playbook("adopt", adopt_vip_rollback=True).saying("To roll back, use -e adopt_vip_rollback=true"),
     permits=("renew_certificates",),
     refuses=("remove_node",),
+    edits=(*BALANCER_FILES, "/etc/systemd/"),
     other_paths=(paths.VIP_RECORD, *paths.VIP_ORIGINALS),
     stale_if="all load balancers have their original keepalived.conf, or none has",
 )
@@ -190,6 +197,7 @@ OLD_ENDPOINT = Operation(
     options={"endpoint_retire": True},
     advice=NextStep(Wait("no client needs that endpoint")),
     stages=(SWITCHED,),
+    edits=BALANCER_FILES,
     refuses=("move_node",),
     stale_if="the other hosts have no such file",
 )
@@ -259,6 +267,7 @@ OPERATIONS = (
         ("rotate_ca",),
         options={"rotate_mode": "leak"},
         refuses=JOINS,
+        edits=("/etc/kubernetes/",),
         permits_balancers=True,
         stale_if="the keys have been replaced since the leak",
     ),
@@ -267,6 +276,7 @@ OPERATIONS = (
         "enabling encryption at rest",
         paths.ENCRYPTION_MARKER,
         ("enable_encryption",),
+        edits=("/etc/kubernetes/",),
         advice="Until then, Secrets may be stored in plaintext",
     ),
     Operation(
@@ -277,6 +287,7 @@ OPERATIONS = (
         advice="Use the options of the interrupted run",
         stages=("queued", "started", IN_TASKS, "requested"),
         kind="",
+        edits=(),
         refuses=ROLLING,
         refusing_stage=IN_TASKS,
         stale_if=TASKS_FINISHED,
@@ -290,16 +301,20 @@ OPERATIONS = (
         advice="Use the options of the interrupted run",
         stages=("queued", "started", IN_TASKS),
         kind="maintain",
+        edits=(),
         refuses=ROLLING,
         refusing_stage=IN_TASKS,
         stale_if=TASKS_FINISHED,
     ),
-    Operation("shutdown", "the start after a shutdown", paths.POWER_RECORD, ("startup",), stages=("shutdown",)),
+    Operation(
+        "shutdown", "the start after a shutdown", paths.POWER_RECORD, ("startup",), stages=("shutdown",), edits=()
+    ),
     Operation(
         "after-tasks",
         "a run of roll_after_tasks",
         paths.AFTER_TASKS_DUE,
         (*ROLLING, "reboot", "maintain"),
+        edits=(),
         advice="Use the playbook and the options of the interrupted run",
     ),
     Operation(
@@ -315,6 +330,7 @@ OPERATIONS = (
             " there",
         ),
         ends_itself=True,
+        edits=(paths.STATIC_PODS,),
     ),
 )
 RECORD_PATHS = tuple(

@@ -16,6 +16,7 @@ from ..common.report_rows import counted, names
 from ..host import config_catalog as catalog
 from ..host.damaged_files import ENCRYPTION_KEYS
 from ..host.kubeadm_files import COMPONENTS
+from ..host.shared_keys import split_by_majority
 from ..host.unfinished import find_unfinished
 from ..operation import checks
 from ..operation.checks import Snapshot
@@ -23,8 +24,9 @@ from ..operation.order import ROLL_GROUP, RollOptions, roll_order, select
 from ..operation.plan import OperationPlan, PlanTable
 from ..operation.snapshot import CONTROL_PLANE
 from ..site.maintenance import KUBELET
-from ..verify.agreement import loses_encryption_key, marks_of, merge_keys_step, split_by_majority
+from ..verify.agreement import loses_encryption_key, marks_of, merge_keys_step
 from ..verify.host_health import parse_health
+from ..verify.repairs import restart_agent
 from .plan import VERIFIED_GROUP
 
 CHECK = "input"
@@ -57,6 +59,10 @@ def _check_path(snapshot: Snapshot, path: str, source: str, selected: Sequence[s
         yield fatal(
             "", CHECK, f"repair_files has {path}, which is not a configuration file of the cluster", FROM_VERIFY
         )
+    elif path == catalog.CALICO_CONFIG:
+        for name in selected:
+            step = NextStep("Have Calico write it again: ", restart_agent("calico-node", name))
+            yield fatal(name, CHECK, f"{path} contains the node's name, and no playbook writes it", step)
     elif source and not entry.is_shared:
         yield fatal("", CHECK, f"{path} is different on each machine, so it cannot be copied", FROM_VERIFY)
     elif not source and entry.style in (catalog.OPAQUE, catalog.KUBECONFIG, catalog.FLAGS):
@@ -74,6 +80,8 @@ def _check_keys(request: FileRequest, selected: Sequence[str], reports: Mapping[
     """Swapping the two host names must not spread the wrong key."""
     hosts = {name: parse_health(name, node) for name, node in reports.items() if node and node.get("health")}
     for path in request.paths if request.source in hosts else ():
+        if damage := hosts[request.source].facts.kubernetes.damaged.get(path):
+            yield fatal(request.source, "keys", f"its {path} is {damage}", FROM_VERIFY)
         majority, others = split_by_majority(marks_of(list(hosts.values()), path))
         if majority and request.source in others:
             yield fatal(request.source, "keys", f"its {path} differs from {names(majority)}", FROM_VERIFY)
@@ -82,10 +90,11 @@ def _check_keys(request: FileRequest, selected: Sequence[str], reports: Mapping[
                 yield fatal(name, "keys", f"{path} has a key that {request.source} lacks", merge_keys_step(name))
 
 
-def _check_unfinished(selected: Sequence[str], reports: Mapping[str, Any]) -> Iterator[Finding]:
-    """These operations edit files in place, so neither a receipt nor a peer has the right content."""
+def _check_unfinished(paths: Sequence[str], selected: Sequence[str], reports: Mapping[str, Any]) -> Iterator[Finding]:
+    """While an operation edits a file in place, neither a receipt nor a peer has the right content."""
     for entry in find_unfinished(reports):
-        for name in (name for name in selected if name in entry.stages):
+        is_edited = any(path.startswith(entry.operation.edits) for path in paths)
+        for name in (name for name in selected if is_edited and name in entry.stages):
             found = f"an unfinished operation ({entry.operation.name}) may have changed its files on purpose"
             yield fatal(name, "unfinished", found, entry.operation.resume_step(name))
 
@@ -105,7 +114,7 @@ def plan_files(
     selected = select(list(snapshot.by_name), options.nodes, options.pools) if options.nodes else []
     findings = [*_check_request(snapshot, request, selected), *checks.check_identities(snapshot)]
     findings += [finding for path in request.paths for finding in _check_path(snapshot, path, request.source, selected)]
-    findings += [*_check_keys(request, selected, reports), *_check_unfinished(selected, reports)]
+    findings += [*_check_keys(request, selected, reports), *_check_unfinished(request.paths, selected, reports)]
     machines = [machine for machine in snapshot.responding if machine.name in selected]
     order = roll_order(machines, snapshot.etcd, snapshot.vip, options.pools)
     components = {entry.component for entry in map(catalog.entry_of, request.paths) if entry}

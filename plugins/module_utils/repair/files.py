@@ -14,6 +14,7 @@ from ..common.paths import STATIC_PODS
 from ..errors import RefusedError
 from ..host import config_catalog as catalog
 from ..host.atomic_write import make_folders, write_file
+from ..host.damaged_files import CRITICAL_FILES, damage
 from ..host.file_specs import FilePlan
 from ..host.files import Files
 from ..host.host import Host
@@ -48,13 +49,17 @@ def _components(paths: Sequence[str]) -> dict[str, str]:
     return {path: entry.component for path in paths if (entry := catalog.entry_of(path))}
 
 
+def _is_unusable(path: str, content: bytes) -> bool:
+    return not content or (path in CRITICAL_FILES and bool(damage(path, content.decode("utf-8", "replace"))))
+
+
 def copy_files(host: Host, copies: Mapping[str, bytes]) -> None:
     """A certificate and its key change at once."""
-    if empty := [path for path, content in copies.items() if not content]:
+    if unusable := [path for path, content in copies.items() if _is_unusable(path, content)]:
         raise RefusedError(
-            "The source does not have the file, or it is empty. Nothing was changed",
+            "The source does not have the file, or it is empty or damaged. Nothing was changed",
             where="repair_source",
-            found=", ".join(empty),
+            found=", ".join(unusable),
             next_step=NextStep("Choose another machine: ", Rerun(repair_source="HOST")),
         )
     for path, content in copies.items():

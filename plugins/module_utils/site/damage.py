@@ -13,7 +13,8 @@ from collections.abc import Mapping
 
 from ..common.findings import Finding, fatal
 from ..host.damage_advice import CHECK, describe, repair_step
-from ..host.damaged_files import CLUSTER_CA, ETCD_CA, SHARED_KEYS
+from ..host.damaged_files import CLUSTER_CA, ETCD_CA, SHARED_FILES, SHARED_KEYS
+from ..host.shared_keys import split_by_majority
 from ..kubeadm.resumed_files import lost_keys_step
 from .etcd_plan import has_etcd_ca
 from .evidence import INIT, JOIN, Evidence
@@ -24,6 +25,15 @@ from .inputs import CONTROL_PLANE, ETCD, SiteInputs
 def lasting_ca(facts: KubernetesFacts) -> str:
     """The CA of a new cluster's first control plane, or "" if this run creates one."""
     return facts.ca_pem if facts.damaged.keys().isdisjoint(CLUSTER_CA) else ""
+
+
+def with_sound_keys(planes: Mapping[str, NodeInfo]) -> set[str]:
+    """The control planes whose shared keys are intact, and agree with the majority."""
+    sound = {name for name, node in planes.items() if node.kubernetes.damaged.keys().isdisjoint(SHARED_FILES)}
+    for path in SHARED_FILES:
+        marks = {name: own for name, node in planes.items() if (own := node.kubernetes.key_marks.get(path))}
+        sound.difference_update(split_by_majority(marks)[1])
+    return sound
 
 
 def _lost_keys(name: str, facts: KubernetesFacts, keys: tuple[str, ...], users: list[str]) -> list[Finding]:

@@ -5,7 +5,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections import Counter
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from ..common.x509 import same_ca
@@ -66,12 +67,20 @@ def _is_unfinished(facts: KubernetesFacts) -> bool:
     return facts.marker == INIT or has_only_ca(facts)
 
 
+def majority_ca(candidates: Iterable[str], nodes: Iterable[NodeInfo]) -> str:
+    """The first of the candidates that most files on these nodes trust, or ""."""
+    distinct = list(dict.fromkeys(filter(None, candidates)))
+    if len(distinct) < 2:
+        return "".join(distinct)
+    votes = Counter(pem for node in nodes for pem in (node.kubernetes.ca_pem, node.kubernetes.kubelet_ca_pem) if pem)
+    return max(distinct, key=lambda candidate: sum(count for pem, count in votes.items() if same_ca(pem, candidate)))
+
+
 def _cluster_ca(nodes: Mapping[str, NodeInfo], live: frozenset[str], fallback: str) -> str:
-    """The CA of a control plane that responds. Without facts of one: fallback, from the controller's kubeconfig."""
-    for name in sorted(live & set(nodes)):
-        if nodes[name].kubernetes.ca_pem:
-            return nodes[name].kubernetes.ca_pem
-    return fallback if live else ""
+    """The CA of the control planes that respond. Without facts of one: fallback, from the controller's kubeconfig."""
+    planes = [nodes[name].kubernetes for name in sorted(live & set(nodes))]
+    candidates = [*(facts.ca_pem for facts in planes), *(facts.kubelet_ca_pem for facts in planes if facts.ca_pem)]
+    return majority_ca(candidates, nodes.values()) or (fallback if live else "")
 
 
 def collect(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> Evidence:

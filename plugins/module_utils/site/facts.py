@@ -117,6 +117,8 @@ class KubernetesFacts:
     proxied_pods: tuple[str, ...] = ()
     # The defect of each damaged file. See host/damaged_files.py.
     damaged: Mapping[str, str] = field(default_factory=dict)
+    # The fingerprints of the keys in each intact file that the control planes share.
+    key_marks: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     # The kubeadm action that was started here and has not finished, "" if there is none.
     marker: str = ""
     stopped_pods: StoppedPods = field(default_factory=StoppedPods)
@@ -305,6 +307,7 @@ def parse_kubernetes(raw: Mapping[str, Any]) -> KubernetesFacts:
         second_manifests=parse_second_manifests(raw),
         proxied_pods=tuple(map(read.text, read.items(raw.get("proxied_pods")))),
         damaged=_present(read.mapping(raw.get("damaged"))),
+        key_marks={str(path): tuple(read.items(marks)) for path, marks in read.mapping(raw.get("key_marks")).items()},
         # An unreadable marker still marks an unfinished operation.
         marker=(read.text(read.mapping(marker).get("action")) or "unknown") if marker else "",
         stopped_pods=StoppedPods.of(raw),

@@ -9,7 +9,7 @@ from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, Shell
 from ..common.x509 import same_ca
 from ..host.damage_advice import CHECK as FILES
-from ..host.damage_advice import describe, rejoins
+from ..host.damage_advice import copy_step, describe, rejoins, restore_keys
 from ..host.operations import RESTARTS
 from ..host.stopped_pods import CHECK as STOPPED_PODS
 from . import evidence as ev
@@ -25,8 +25,8 @@ def reset_step(host: str) -> str:
     return NextStep("If nothing on the host is needed, reset it: ", command)
 
 
-def check_ca(host: HostInputs, facts: KubernetesFacts, ca_pem: str) -> list[Finding]:
-    """Refuse a host that belongs to another cluster."""
+def check_ca(host: HostInputs, facts: KubernetesFacts, ca_pem: str, seed: str = "") -> list[Finding]:
+    """Refuse a host that belongs to another cluster. seed: a control plane of this one."""
     if not ca_pem:
         return []
     found = {"/etc/kubernetes/pki/ca.crt": facts.ca_pem, "kubelet.conf": facts.kubelet_ca_pem}
@@ -34,6 +34,9 @@ def check_ca(host: HostInputs, facts: KubernetesFacts, ca_pem: str) -> list[Find
     if not wrong:
         return []
     text = f"the CA in {' and '.join(wrong)} is not this cluster's"
+    if facts.kubelet_ca_pem and "kubelet.conf" not in wrong:
+        repair = restore_keys(host.name, wrong) if seed in ("", host.name) else copy_step(host.name, wrong, seed)
+        return [fatal(host.name, FILES, text, repair)]
     # It may be a working node of another cluster.
     step = NextStep(Manual("Check its address in the inventory"), OR, ". ", reset_step(host.name))
     return [fatal(host.name, "foreign-ca", text, step)]

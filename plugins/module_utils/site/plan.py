@@ -197,14 +197,15 @@ def _new_cluster_action(host: HostInputs, first: str, nodes: Mapping[str, NodeIn
 
 
 def _running_control_plane(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], live: frozenset[str]) -> str:
-    """Preferably one in the play, without an unfinished operation. Then the first by name."""
+    """Preferably one in the play, with sound keys, and without an unfinished operation. Then the first by name."""
     running = sorted(name for name in inputs.names(CONTROL_PLANE) if name in live)
     idle = {name for name in running if name in nodes and not nodes[name].kubernetes.marker}
-    return best_host(running, nodes, idle)
+    sound = damage.with_sound_keys({name: nodes[name] for name in inputs.names(CONTROL_PLANE) if name in nodes})
+    return best_host(running, nodes, sound, idle)
 
 
 def _existing_cluster_action(
-    host: HostInputs, nodes: Mapping[str, NodeInfo], evidence: Evidence
+    host: HostInputs, nodes: Mapping[str, NodeInfo], evidence: Evidence, seed: str
 ) -> tuple[str, list[Finding]]:
     if host.name not in nodes:
         return UNREACHABLE, []
@@ -216,7 +217,7 @@ def _existing_cluster_action(
         if CONTROL_PLANE in host.groups
         else worker_action(host, node)
     )
-    return action, findings + check_ca(host, node.kubernetes, evidence.ca_pem)
+    return action, findings + check_ca(host, node.kubernetes, evidence.ca_pem, seed)
 
 
 def _existing_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: Evidence) -> SitePlan:
@@ -224,7 +225,7 @@ def _existing_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidenc
     hosts, findings = {}, check_resumed_restore(inputs, evidence)
     for host in inputs.hosts.values():
         if host.in_play:
-            hosts[host.name], new = _existing_cluster_action(host, nodes, evidence)
+            hosts[host.name], new = _existing_cluster_action(host, nodes, evidence, seed)
             findings += new
     if evidence.api.vip_asked and not evidence.api.vip_responds and not inputs.rules.changes_endpoint:
         findings.append(_vip_fault(inputs, evidence, joins=bool(set(JOINING) & set(hosts.values()))))

@@ -6,14 +6,15 @@
 from __future__ import annotations
 
 import posixpath
-from collections import Counter
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from ..common.next_steps import Manual, NextStep, Playbook
 from ..common.report_rows import Row, names
 from ..common.version import image_version
 from ..host import damaged_files as files
+from ..host.damage_advice import copy_step
+from ..host.shared_keys import split_by_majority
 from .host_health import HostHealth
 
 CHECK = "agreement"
@@ -31,15 +32,14 @@ SHARED: dict[tuple[str, ...], tuple[str, tuple[str, ...]]] = {
 VERSIONED = ("etcd", "kube-controller-manager", "kube-scheduler")
 
 
-def split_by_majority(values: Mapping[str, Hashable]) -> tuple[list[str], list[str]]:
-    """The hosts that share a value with more than half of all hosts, and the others."""
-    counts = Counter(values.values())
-    majority = [host for host, value in values.items() if 2 * counts[value] > len(values)]
-    return majority, [host for host in values if host not in majority]
-
-
 def marks_of(hosts: Sequence[HostHealth], path: str) -> dict[str, tuple[str, ...]]:
     return {host.name: host.key_marks[path] for host in hosts if path in host.key_marks}
+
+
+def sound_source(hosts: Sequence[HostHealth], paths: Iterable[str]) -> str:
+    """A host whose copies of these shared files are intact and agree with the majority, or ""."""
+    majorities = [split_by_majority(marks_of(hosts, path))[0] for path in paths]
+    return next((host.name for host in hosts if all(host.name in majority for majority in majorities)), "")
 
 
 def check_agreement(hosts: Sequence[HostHealth], control_planes: Sequence[str], members: Sequence[str]) -> list[Row]:
@@ -103,10 +103,9 @@ def _copy_step(
         compare = Manual("No majority agrees. Find the right files by comparing them with a backup's PKI archive")
         copy = Playbook("repair_node", nodes="HOST", repair_files=paths, repair_source="SOURCE")
         return NextStep(compare, ", and copy them: ", copy)
-    copy = Playbook("repair_node", nodes=host.name, repair_files=paths, repair_source=sources[0].name)
     pods = [name for name in readers if name in host.facts.kubernetes.manifests]
     restart = Playbook("rolling_restart", nodes=host.name, restart_pods=pods)
-    return NextStep(f"Copy from {sources[0].name}: ", copy, NextStep(" Then run ", restart) if pods else "")
+    return NextStep(copy_step(host.name, paths, sources[0].name), NextStep(" Then run ", restart) if pods else "")
 
 
 def _check_version(hosts: Sequence[HostHealth], component: str) -> Iterator[Row]:

@@ -30,7 +30,7 @@ def diagnose_hosts(results: HostResults, control_planes: Sequence[str], etcd_mem
     daemons += [row for host in hosts for row in check_static_pods(host, control_planes, etcd_members)]
     rows = [*machines, *daemons, *check_mtus(hosts), *(row for host in hosts for row in check_etcd_speed(host))]
     rows += [row for host in hosts for row in check_manifests(host)]
-    rows += [row for host in hosts for row in check_files(host, control_planes, etcd_members)]
+    rows += [row for host in hosts for row in check_files(host, control_planes, etcd_members, hosts)]
     rows += [row for host in hosts for row in check_software(host)]
     rows += check_agreement(hosts, control_planes, etcd_members)
     summaries = (

@@ -91,8 +91,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.pod_netwo
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import PreflightResult, run_preflight
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_actions import JOIN_CONTROL_PLANE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW, SitePlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.down_hosts import running_playbook
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_display import show_plan, table_width
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
@@ -100,6 +102,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
     PLAYBOOK_OPTIONS,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.keys import check_keys
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.controller_paths import ignored_configuration
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pod_network.published import read_for_plan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import (
@@ -220,6 +223,13 @@ def with_later_stages(preflight: PreflightResult, new: list[str] | None, task_va
     return preflight
 
 
+def needing_sound_keys(plan: SitePlan, playbook: str) -> list[str]:
+    """site vouches for the whole cluster. Other playbooks may be a repair, and only need a sound source for a join."""
+    if playbook == "site":
+        return list(plan.hosts)
+    return [plan.seed] if JOIN_CONTROL_PLANE in plan.hosts.values() else []
+
+
 class Step(StepAction):
     """Prints the findings and the plan; fails when any finding is fatal."""
 
@@ -285,6 +295,9 @@ class Step(StepAction):
         preflight = with_own_ca_findings(
             preflight, cluster, hosts.facts, hosts.role_values, pipelining=self._has_pipelining()
         )
+        if not (preflight.fatal or request.report_only):
+            keys = check_keys(variables, needing_sound_keys(preflight.plan, running_playbook(variables)))
+            preflight = replace(preflight, findings=(*preflight.findings, *keys))
         if request.later_stages:
             preflight = with_later_stages(preflight, request.new, variables)
         # The playbooks that only get a report select from its findings, unless the input is invalid.

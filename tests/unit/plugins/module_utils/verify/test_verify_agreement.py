@@ -96,6 +96,7 @@ def test_fingerprints_ignore_the_format_and_reveal_no_key(tmp_path: Path) -> Non
         (KEY, "", "cp1", "needs the machines"),
         (ENCRYPTION_KEYS, "cp3", "cp1", "has a key that cp1 lacks"),
         ("/etc/kubernetes/kubelet.conf", "cp3", "cp1", "cannot be copied"),
+        ("/etc/cni/net.d/10-calico.conflist", "w1", "cp1", "contains the node's name"),
         ("/etc/keepalived/..", "cp3", "", "not a configuration file"),
     ],
 )
@@ -105,3 +106,18 @@ def test_the_plan_of_a_file_repair(path: str, node: str, source: str, refusal: s
     options = RollOptions(nodes=(node,) if node else None)
     plan = plan_files(snapshot, options, FileRequest([path], source), reports(path, "a", "a", "b"))
     assert [refusal in finding.found for finding in plan.findings] == ([True] if refusal else [])
+
+
+@pytest.mark.parametrize(
+    ("host", "facts", "is_refused"),
+    [
+        ("cp1", {"damaged": {KEY: "filled with NUL bytes"}}, True),
+        ("cp3", {"unfinished": {"ca-rotation": "trust"}}, True),
+        ("cp3", {"unfinished": {"reboot": "started", "shutdown": "shutdown", "old-endpoint": "switched"}}, False),
+    ],
+)
+def test_what_refuses_a_copy(host: str, facts: dict[str, Any], is_refused: bool) -> None:
+    snapshot = ClusterSnapshot(tuple(Machine(name, ("control_plane",)) for name in PLANES), datetime.now(UTC))
+    nodes = reports(KEY, "a", "a", "b")
+    nodes[host] = merge(nodes[host], {"kubernetes": facts})
+    assert plan_files(snapshot, RollOptions(nodes=("cp3",)), FileRequest([KEY], "cp1"), nodes).is_refused == is_refused

@@ -1,0 +1,62 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Plans report damaged and disagreeing keys, and never take them from such a host."""
+
+from typing import Any
+
+import pytest
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, alternatives_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.keys import check_keys
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_plan import needing_sound_keys
+from tests.unit.preflight_world import FOREIGN_CA, PLANES, World, existing
+
+KEY = "/etc/kubernetes/pki/sa.key"
+EMPTY: dict[str, Any] = {"damaged": {KEY: "empty"}, "key_marks": {}}
+OTHER: dict[str, Any] = {"key_marks": {KEY: ["b"]}}
+
+
+def with_cp1(facts: dict[str, Any]) -> World:
+    world = existing()
+    for name in PLANES:
+        world.kubernetes(name).update(key_marks={KEY: ["a"]})
+    world.kubernetes("cp1").update(facts)
+    return world
+
+
+def findings(world: World, playbook: str) -> list[tuple[str, str, object]]:
+    hostvars = {name: {"__kube_preflight_node": {"node": node}} for name, node in world.nodes.items()}
+    needed = needing_sound_keys(world.ask().plan, playbook)
+    found = check_keys({"groups": {"kube_control_plane": PLANES}, "hostvars": hostvars}, needed)
+    return [(finding.host, finding.level, alternatives_of(finding.next_step)[0][0]) for finding in found]
+
+
+@pytest.mark.parametrize("facts", [EMPTY, OTHER])
+def test_site_is_refused_and_a_join_uses_another_source(facts: dict[str, Any]) -> None:
+    world, repair = with_cp1(facts), Playbook("repair_node", nodes="cp1", repair_files=KEY, repair_source="cp2")
+    world.add("cp4", "control_plane", "10.0.0.24")
+    assert world.ask().plan.seed == "cp2"
+    assert findings(world, "site") == [("cp1", "fatal", repair)]
+    assert findings(world, "add_nodes") == [("cp1", "warning", repair)]
+
+
+def test_no_control_plane_joins_without_a_majority() -> None:
+    world = with_cp1(OTHER)
+    world.add("cp3", "control_plane", "10.0.0.33")
+    assert "fatal" in [level for _host, level, _step in findings(world, "replace_node")]
+
+
+@pytest.mark.parametrize(
+    "facts", [{}, EMPTY | {"marker": {"action": "join"}}, OTHER | {"kubelet_conf": {"ca_pem": FOREIGN_CA}}]
+)
+def test_no_key_is_offered_to_a_sound_joining_or_foreign_machine(facts: dict[str, Any]) -> None:
+    assert findings(with_cp1(facts), "site") == []
+
+
+def test_one_wrong_ca_makes_no_node_foreign() -> None:
+    world, path = with_cp1({"ca_pem": FOREIGN_CA}), "/etc/kubernetes/pki/ca.crt"
+    for name in PLANES:
+        world.kubernetes(name)["key_marks"][path] = [world.kubernetes(name)["ca_pem"]]
+    (finding,) = world.ask().fatal
+    assert finding.next_step.endswith(f"-e nodes=cp1 -e repair_files={path} -e repair_source=cp2")
