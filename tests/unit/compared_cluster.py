@@ -84,9 +84,9 @@ class Node(Host):
     def edit(self, path: str, old: str, new: str) -> None:
         write(self, path, (self.read_text(path) or "").replace(old, new))
 
-    def follow(self, row: dict[str, Any]) -> None:
+    def follow(self, row: dict[str, Any], alternative: int = 0) -> None:
         """Run the row's shell command on this host's files."""
-        action = read_step(row).actions[0]
+        action = read_step(row).alternatives[alternative][0]
         assert isinstance(action, Shell)
         assert action.host == self.name
         command = action.command.replace("systemctl", "true")

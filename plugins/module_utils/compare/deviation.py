@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..common.next_steps import read_step, step_entries
+from ..common.next_steps import OR, NextStep, Shell, read_step, step_entries
 from ..common.secret_flags import HIDDEN
 from ..common.secret_text import MASK
 
@@ -33,8 +33,8 @@ class Deviation:
     # The file, setting or object.
     place: str
     found: str
-    # The next step that undoes it.
-    undo: str
+    # The next step that undoes it. Without one, it is only listed, and is never called a cause.
+    undo: str = ""
     # The words that an error would contain if this had caused it.
     terms: tuple[str, ...] = ()
     # Seconds since it changed, if that is known.
@@ -43,6 +43,8 @@ class Deviation:
     is_drift: bool = False
     # Whether it breaks something by its nature, as a missing file or a closed port does.
     is_harmful: bool = False
+    # Whether it extends its component. Being new then counts only if that component itself fails.
+    is_drop_in: bool = False
 
     def __str__(self) -> str:
         return f"{self.place}{f' on {self.host}' if self.host else ''} {self.found}"
@@ -62,6 +64,11 @@ class RecentChange:
     text: str
     # In seconds, so that the clocks of the hosts do not matter.
     age: float
+
+
+def with_rollback(step: str, rollback: Shell) -> NextStep:
+    """For every step that removes something."""
+    return NextStep(step, OR, " If that does not help, undo it: ", rollback)
 
 
 def distinct_terms(current: Iterable[str], expected: Iterable[str]) -> tuple[str, ...]:

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from ..common import next_steps
 from ..common.next_steps import OR, Manual, NextStep, Playbook, join_steps, read_step, step_entries
 from ..common.report_rows import names
-from ..verify.causes import TRAFFIC, Result, hosts_of, layer_of
+from ..verify.causes import ADDONS, TRAFFIC, Result, hosts_of, layer_of
 from ..verify.known_errors import names_its_cause
 from . import ranking
 from .comparison import Comparison
@@ -87,7 +87,7 @@ class Explainer:
         peers = peers_of(own[0], self.comparison.hosts, dependencies.direct[0]) if own and dependencies.direct else []
         tested = (probed_hosts(self.rows) if row["check"] in TRAFFIC else set()) or {peer.name for peer in peers}
         is_everywhere = len(failing) > 1 and tested <= failing
-        return Symptom(dependencies, tuple(hosts), is_everywhere)
+        return Symptom(dependencies, tuple(hosts), is_everywhere, row["check"] in TRAFFIC)
 
     def _errors(self, row: Result, symptom: Symptom) -> str:
         related = [row, *(other for other in self.rows if other.get("blocked_by") == _label(row))]
@@ -123,7 +123,7 @@ class Explainer:
         if is_conclusive:
             return Explanation(dict(row))
         shared = (row["check"], symptom.dependencies, () if symptom.is_everywhere else symptom.hosts)
-        unexplained = _with_step(row, _unknown_step(row, symptom, others, repeats=repeats))
+        unexplained = _with_step(row, _unknown_step(row, symptom, repeats=repeats))
         return Explanation(
             unexplained, shared if symptom.hosts or row["check"] in TRAFFIC else None, symptom.is_everywhere
         )
@@ -167,7 +167,7 @@ def _explained(row: Result, causes: Sequence[Deviation], *, repeats: bool) -> di
     return _with_step({**row, "status": status, "found": f"{row['found'].rstrip('.')}. Likely cause: {cause}"}, step)
 
 
-def _unknown_step(row: Result, symptom: Symptom, differences: Sequence[Deviation], *, repeats: bool) -> NextStep:
+def _unknown_step(row: Result, symptom: Symptom, *, repeats: bool) -> NextStep:
     step = NextStep(f"{UNKNOWN}. ", read_step(row))
     if (repeats or symptom.is_everywhere) and _RESTART.search(row["next_step"]):
         reason = "it has already restarted with the same error" if repeats else "it fails on every node"
@@ -178,7 +178,7 @@ def _unknown_step(row: Result, symptom: Symptom, differences: Sequence[Deviation
             ". To list all differences from the inventory, run ",
             Playbook("diff"),
         )
-    return NextStep(step, OR, ". To rule out the first difference: ", differences[0].undo) if differences else step
+    return step
 
 
 def explain_rows(
@@ -213,6 +213,8 @@ def _with_root_causes(rows: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
     ]
 
 
-def _position(row: Result) -> tuple[bool, bool, bool]:
-    has_failed = row["status"] == "fail"
-    return has_failed, "blocked_by" in row, has_failed and row["next_step"].startswith(UNKNOWN)
+def _position(row: Result) -> tuple[bool, ...]:
+    """Known causes come first. Add-ons depend on everything else, so they follow even an unexplained failure."""
+    if row["status"] != "fail":
+        return (False,)
+    return True, "blocked_by" in row, row["check"] in ADDONS, row["next_step"].startswith(UNKNOWN)

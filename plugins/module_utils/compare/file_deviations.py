@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import posixpath
+import re
 import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
@@ -21,12 +22,23 @@ from ..host.config_catalog import ConfigFile
 from ..host.damage_advice import repair_step
 from ..host.kubeadm_files import COMPONENTS, KUBELET_CONFIG
 from ..verify.repairs import STATELESS, kill_container, restart_agent
-from .deviation import Deviation, describe_lines, distinct_terms, is_redacted, quoted, sed_pattern, sed_replacement
+from .deviation import (
+    Deviation,
+    describe_lines,
+    distinct_terms,
+    is_redacted,
+    quoted,
+    sed_pattern,
+    sed_replacement,
+    with_rollback,
+)
 from .host_files import FINGERPRINT
 from .peers import CONTROL_PLANE, WORKER, ComparedHost, peers_of
 
 # A node can work without some of the files in these directories.
 _OPTIONAL = ("/opt/cni/bin/", "/etc/default/", "/etc/sysconfig/", "/etc/containerd/certs.d/", "/usr/local/")
+# The other words of an additional file, such as the names of sections, also occur in unrelated errors.
+_PATH_OR_ADDRESS = re.compile(r"^/|:\d+$")
 
 
 def _deviation(host: ComparedHost, path: str, entry: ConfigFile, found: str, undo: str) -> Deviation:
@@ -44,14 +56,25 @@ def _restore(host: ComparedHost, path: str, component: str) -> NextStep:
     return NextStep("Restore the file: ", Playbook("repair_node", nodes=host.name, repair_files=path))
 
 
-def _on_host(host: ComparedHost, path: str, component: str, purpose: str, command: str) -> NextStep:
+def _with_reload(host: ComparedHost, path: str, component: str, command: str) -> Shell:
     commands = [command, *map(shlex.join, catalog.reload_commands(path, component))]
     if component in STATELESS:
         # It may already have exited.
         commands.append(f"{{ {kill_container(component, f'{component}-{host.name}')}; true; }}")
-    step = NextStep(f"{purpose}, on {host.name}: ", Shell(" && ".join(commands), host.name))
+    return Shell(" && ".join(commands), host.name)
+
+
+def _on_host(host: ComparedHost, path: str, component: str, purpose: str, command: str) -> NextStep:
+    """A command that starts by saving the file also gets the one that puts it back."""
+    step = NextStep(f"{purpose}, on {host.name}: ", _with_reload(host, path, component, command))
     # A pod keeps the resolver that the node had when it started.
-    return NextStep(step, " Then run ", restart_dns(host.name)) if path == "/etc/resolv.conf" and host.is_node else step
+    if path == "/etc/resolv.conf" and host.is_node:
+        step = NextStep(step, " Then run ", restart_dns(host.name))
+    for verb in ("mv", "cp"):
+        if command.startswith(_saved(verb, path)):
+            back = shlex.join([verb, f"{REPLACED}/{posixpath.basename(path)}", path])
+            return with_rollback(step, _with_reload(host, path, component, back))
+    return step
 
 
 def restart_dns(node: str) -> Shell:
@@ -67,7 +90,8 @@ def _extra(host: ComparedHost, path: str, entry: ConfigFile, found: str) -> Devi
     lines = [line for line in host.profile["files"][path]["lines"] if line not in ("[Service]", "[Unit]", "{", "}")]
     undo = _on_host(host, path, entry.component, "Move it aside", _saved("mv", path))
     deviation = _deviation(host, path, entry, f"{found}, and has {quoted(lines)}" if lines else found, undo)
-    return replace(deviation, terms=(*deviation.terms, *distinct_terms(lines, ())))
+    terms = (path, *filter(_PATH_OR_ADDRESS.search, distinct_terms(lines, ())))
+    return replace(deviation, terms=terms, is_harmful=_replaces_pod_network(host, path), is_drop_in=entry.is_drop_in)
 
 
 def _edited(host: ComparedHost, path: str, entry: ConfigFile) -> Iterator[Deviation]:
@@ -140,8 +164,8 @@ def _rewrite(host: ComparedHost, path: str, entry: ConfigFile, peers: Sequence[C
     """The step that writes the whole file again, if there is one."""
     if path == KUBELET_CONFIG or entry.style == catalog.MANIFEST:
         return _restore(host, path, entry.component)
-    if path == catalog.FLANNEL_SUBNET:
-        return NextStep("Have flannel write it again: ", restart_agent("flannel", host.name))
+    if agent := {catalog.FLANNEL_SUBNET: "flannel", catalog.CALICO_CONFIG: "calico-node"}.get(path):
+        return NextStep(f"Have {agent} write it again: ", restart_agent(agent, host.name))
     if entry.style == catalog.BINARY:
         return NextStep("Install it again: ", Playbook("site"))
     texts = {host.translated("\n".join(peer.profile["files"][path]["lines"]), peer) for peer in peers}
@@ -180,20 +204,23 @@ def _attributes(host: ComparedHost, path: str, entry: ConfigFile, peers: Sequenc
     return None
 
 
-def _takes_precedence(host: ComparedHost, path: str) -> bool:
-    """The runtime uses only the first CNI configuration, and a binary in /usr/local hides the installed one."""
+def _replaces_pod_network(host: ComparedHost, path: str) -> bool:
+    """The runtime uses only the first CNI configuration. One that assigns no addresses delegates, as Multus does."""
     first = min((name for name in host.profile["files"] if name.startswith("/etc/cni/net.d/")), default="")
-    return path == first or path.startswith("/usr/local/")
+    return path == first and any('"ipam"' in line for line in host.profile["files"][path]["lines"])
+
+
+def _is_extra(host: ComparedHost, path: str, entry: ConfigFile) -> bool:
+    """A key or a manifest that the peers lack is their problem. adopt leaves links to the installed binaries."""
+    is_alias = entry.style == catalog.BINARY and host.profile["files"][path]["link"].startswith("/usr/bin/")
+    return "*" in entry.pattern and entry.style != catalog.OPAQUE and not is_alias
 
 
 def _against_peers(host: ComparedHost, path: str, entry: ConfigFile, peers: list[ComparedHost]) -> Iterator[Deviation]:
     file, others = host.profile["files"].get(path), names(peer.name for peer in peers)
     references = [(peer, peer.profile["files"][path]["lines"]) for peer in peers if path in peer.profile["files"]]
-    # A key or a manifest that the peers lack is their problem.
-    if file and not references and "*" in entry.pattern and entry.style != catalog.OPAQUE:
-        yield replace(
-            _extra(host, path, entry, f"does not exist on {others}"), is_harmful=_takes_precedence(host, path)
-        )
+    if file and not references and _is_extra(host, path, entry):
+        yield _extra(host, path, entry, f"does not exist on {others}")
     if len(references) < len(peers):
         return
     if file and (deviation := _attributes(host, path, entry, peers)):

@@ -8,7 +8,6 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from ..common.next_steps import NextStep, Shell
 from ..common.report_rows import names
 from ..firewall import ports
 from ..firewall.openings import Verdict
@@ -46,15 +45,14 @@ def may_match_cluster(rule: Filter, networks: Networks) -> bool:
 
 
 def compare_filters(host: ComparedHost, hosts: Sequence[ComparedHost], networks: Networks) -> Iterator[Deviation]:
+    """Nothing shows whose packets such a rule has dropped, so it gets no command."""
     peers = peers_of(host, hosts, NETWORK)
     theirs = {host.translated(rule["text"], peer) for peer in peers for rule in peer.profile["filters"]}
     theirs.update(rule["text"] for peer in peers for rule in peer.profile["filters"])
     for rule in host.profile["filters"] if peers else ():
         if rule["text"] not in theirs and may_match_cluster(rule, networks):
             found = f"has `{rule['text']}`, unlike {names(peer.name for peer in peers)}"
-            undo = NextStep(f"Unless you need that rule, remove it on {host.name}: ", Shell(rule["undo"], host.name))
-            terms = tuple(str(low) for low, _high in _port_ranges(rule["text"]))
-            yield Deviation(host.name, NETWORK, "the packet filter", found, undo, terms, is_harmful=True)
+            yield Deviation(host.name, NETWORK, "the packet filter", found, is_harmful=True)
 
 
 def blocked_traffic(host: str, chain: Chain, verdict: Verdict) -> Deviation:

@@ -17,7 +17,7 @@ from typing import Any
 from ..host.host import Host
 from .host_settings import COMMAND_SECONDS
 
-# A rule has its `text`, the command that deletes it as `undo`, and its `packets`, or None if it has no counter.
+# A rule has its `text` and its `packets`, or None if it has no counter.
 Filter = dict[str, Any]
 MAX_RULES = 200
 # These belong to kube-proxy, to the pod network, or to a firewall that preflight's model covers.
@@ -30,7 +30,7 @@ _IPTABLES_RULE = re.compile(
 )
 _IPTABLES_POLICY = re.compile(r":(\S+) DROP \[(\d+):")
 _IPTABLES_TABLES = ("filter", "nat", "mangle", "raw", "security")
-_NFT_RULE = re.compile(r"(.*\b(?:drop|reject|dnat|snat|redirect|notrack|masquerade|queue)\b.*) # handle (\d+)")
+_NFT_RULE = re.compile(r"(.*\b(?:drop|reject|dnat|snat|redirect|notrack|masquerade|queue)\b.*) # handle \d+")
 _NFT_COUNTER = re.compile(r"counter packets (\d+) bytes \d+ ?")
 
 
@@ -42,11 +42,11 @@ def parse_iptables(program: str, saved: str) -> Iterator[Filter]:
             command = f"{program} -t {shlex.quote(line[1:])}"
         elif policy := _IPTABLES_POLICY.match(line):
             chain = f"{command} -P {shlex.quote(policy[1])}"
-            yield {"text": f"{chain} DROP", "undo": f"{chain} ACCEPT", "packets": int(policy[2])}
+            yield {"text": f"{chain} DROP", "packets": int(policy[2])}
         elif (rule := _IPTABLES_RULE.match(line)) and not _MANAGED.search(line):
             # A comment can contain anything that a shell would expand.
             words = shlex.join(shlex.split(rule[2]))
-            yield {"text": f"{command} -A {words}", "undo": f"{command} -D {words}", "packets": int(rule[1])}
+            yield {"text": f"{command} -A {words}", "packets": int(rule[1])}
 
 
 def parse_nftables(table: list[str], listing: str) -> Iterator[Filter]:
@@ -56,13 +56,11 @@ def parse_nftables(table: list[str], listing: str) -> Iterator[Filter]:
         if line.startswith("chain "):
             chain = shlex.join([*table, line.split()[1]])
         elif line.endswith("policy drop;"):
-            undo = f"nft add chain {chain} '{{ policy accept; }}'"
-            yield {"text": f"nft chain {chain} policy drop", "undo": undo, "packets": None}
+            yield {"text": f"nft chain {chain} policy drop", "packets": None}
         elif chain and (rule := _NFT_RULE.fullmatch(line)):
             counter = _NFT_COUNTER.search(line)
             yield {
                 "text": f"nft rule {chain} {_NFT_COUNTER.sub('', rule[1])}",
-                "undo": f"nft delete rule {chain} handle {rule[2]}",
                 "packets": int(counter[1]) if counter else None,
             }
 

@@ -21,7 +21,15 @@ from typing import Any
 from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.secret_flags import HIDDEN, shown_value
 from ..common.secret_text import hide_directives, hide_shapes
-from .deviation import Deviation, describe_lines, distinct_terms, is_redacted, sed_pattern, sed_replacement
+from .deviation import (
+    Deviation,
+    describe_lines,
+    distinct_terms,
+    is_redacted,
+    sed_pattern,
+    sed_replacement,
+    with_rollback,
+)
 from .host_files import text_lines
 from .managed_fields import FieldPath, FieldWrite, Object, foreign_write, writes
 
@@ -46,6 +54,15 @@ def kubectl(obj: Object, verb: str, *arguments: str) -> str:
     namespace = obj["metadata"].get("namespace")
     scope = ["-n", namespace] if namespace else []
     return shlex.join(["kubectl", *scope, *verb.split(), obj["kind"].lower(), obj["metadata"]["name"], *arguments])
+
+
+def save_and_restore(obj: Object, verb: str) -> tuple[str, str]:
+    """The commands that save an object in the current directory, and that put it back with this verb of kubectl."""
+    metadata = obj["metadata"]
+    file = shlex.quote(f"{obj['kind'].lower()}-{metadata['name']}-{metadata.get('resourceVersion', 'saved')}.yaml")
+    save = f"{kubectl(obj, 'get', '-o', 'yaml')} | grep -Ev '^  (resourceVersion|uid):' >{file}"
+    # The steps for several edits of one object share the first copy.
+    return f"{{ test -s {file} || {save}; }}", f"kubectl {verb} -f {file}"
 
 
 def compact(value: Any) -> str:
@@ -121,7 +138,8 @@ class ObjectComparison:
 
     def compare(self, live: Object | None, wanted: Object) -> Iterator[Deviation]:
         if live is None:
-            undo = self._step("Create it", wanted, f"printf %s {shlex.quote(compact(wanted))} | kubectl create -f -")
+            create = f"printf %s {shlex.quote(compact(wanted))} | kubectl create -f -"
+            undo = NextStep("Create it: ", self._with_restart(wanted, create))
             yield replace(self._deviation(wanted, "does not exist", undo, None), is_harmful=True)
             return
         history = writes(live, self.now)
@@ -139,20 +157,26 @@ class ObjectComparison:
         age = write.age if write else None
         return Deviation("", self.component, title(obj), found, undo, (*terms, *denials), age, is_drift=True)
 
-    def _step(self, purpose: str, obj: Object, command: str) -> NextStep:
+    def _with_restart(self, obj: Object, command: str) -> Shell:
         """A change of a workload starts its own rollout. Other pods would stay in their back-off."""
         restarted = () if obj["kind"] in (*WORKLOADS, "Service") else self.workloads
         commands = [command, *(kubectl(workload, "rollout restart") for workload in restarted)]
-        return NextStep(f"{purpose}: ", Shell(" && ".join(commands), CONTROLLER))
+        return Shell(" && ".join(commands), CONTROLLER)
+
+    def _revert(self, live: Object, command: str, verb: str = "replace") -> NextStep:
+        save, restore = save_and_restore(live, verb)
+        step = NextStep("Revert that: ", self._with_restart(live, f"{save} && {command}"))
+        return with_rollback(step, self._with_restart(live, restore))
 
     def _field(self, live: Object, wanted: Object, path: FieldPath, value: Any, write: FieldWrite | None) -> Deviation:
         current, expected = _shown(live, path), _shown(wanted, path)
         pointer = "".join(f"/{str(key).replace('~', '~0').replace('/', '~1')}" for key in path)
         patch = {"op": "remove", "path": pointer} if value is None else {"op": "add", "path": pointer, "value": value}
-        command = kubectl(live, "patch", "--type=json", "-p", compact([patch]))
+        command, verb = kubectl(live, "patch", "--type=json", "-p", compact([patch])), "replace"
         if set(path).intersection(IMMUTABLE):
-            command = f"printf %s {shlex.quote(compact(wanted))} | kubectl replace --force -f -"
-        undo = self._step("Undo that", live, kubectl(live, "edit") if is_redacted(" ".join(expected)) else command)
+            verb = "replace --force"
+            command = f"printf %s {shlex.quote(compact(wanted))} | kubectl {verb} -f -"
+        undo = self._revert(live, kubectl(live, "edit") if is_redacted(" ".join(expected)) else command, verb)
         added, missing = ([item for item in a if item not in b] for a, b in ((current, expected), (expected, current)))
         found = f"{describe_lines(added, missing)} in {'.'.join(map(str, path))}"
         deviation = self._deviation(live, found, undo, write, *distinct_terms(added, missing))
@@ -173,9 +197,7 @@ class ObjectComparison:
             if is_redacted(" ".join([*current, hide_shapes(hide_directives(old + new))])) or len(script) > MAX_EDIT:
                 command = kubectl(live, "edit")
             found = f"{describe_lines(added, missing)} in {key}"
-            yield self._deviation(
-                live, found, self._step("Undo that", live, command), write, *distinct_terms(added, missing)
-            )
+            yield self._deviation(live, found, self._revert(live, command), write, *distinct_terms(added, missing))
 
 
 def is_other_release(live: Object, wanted: Object, now: datetime) -> bool:

@@ -3,21 +3,22 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Find what a person or another tool has added to the cluster that can stop its components. Pure.
 
-These objects have no manifest to compare with, so only an error that names them, or their age, makes them a cause.
+These objects have no manifest to compare with, so only an error that names them makes them a cause.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from datetime import datetime
 
-from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, Shell
+from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, Shell
 from ..common.unchecked import mapping, rows
 from ..host import config_catalog as catalog
+from ..kube.client import FIELD_MANAGER
 from ..verify.repairs import kill_container, restart_agent
-from .deviation import Deviation
-from .managed_fields import Object, foreign_write, writes
-from .object_deviations import kubectl, title
+from .deviation import Deviation, with_rollback
+from .managed_fields import FieldWrite, Object, foreign_write, writes
+from .object_deviations import kubectl, save_and_restore, title
 
 ADMISSION, RBAC = "/apis/admissionregistration.k8s.io/v1", "/apis/rbac.authorization.k8s.io/v1"
 # The collection of each kind, and the component that it affects.
@@ -48,13 +49,21 @@ _SYMPTOMS = {"LimitRange": ("usage per",), "FlowSchema": ("too many requests",)}
 _NETWORK_ANNOTATIONS = {"flannel.alpha.coreos.com/": "flannel", "projectcalico.org/": "calico-node"}
 
 
+def _policy_step(obj: Object, history: Sequence[FieldWrite]) -> NextStep:
+    """An operator or a chart depends on its objects, so only one that a person has written may be deleted."""
+    if tool := next((write.manager for write in history if not write.manager.startswith("kubectl")), ""):
+        return NextStep(Manual(f"Repair or reconfigure the application that it belongs to. It is managed by {tool}"))
+    save, restore = save_and_restore(obj, "create")
+    delete = Shell(f"{save} && {kubectl(obj, 'delete')}", CONTROLLER)
+    step = NextStep("If you cannot correct it, save and delete it, which lifts its protection: ", delete)
+    return with_rollback(step, Shell(restore, CONTROLLER))
+
+
 def added_policy(obj: Object, now: datetime) -> Iterator[Deviation]:
-    if write := foreign_write(writes(obj, now)):
-        name, kind = obj["metadata"]["name"], obj["kind"]
-        command = f"{kubectl(obj, 'get', '-o', 'yaml')} >removed-{kind.lower()}.yaml && {kubectl(obj, 'delete')}"
-        undo = NextStep(
-            "If you cannot correct it, save and delete it, which lifts its protection: ", Shell(command, CONTROLLER)
-        )
+    """An add-on's own controller also writes to its webhooks, for example to inject a CA."""
+    history = writes(obj, now)
+    if (write := foreign_write(history)) and all(entry.manager != FIELD_MANAGER for entry in history):
+        name, kind, undo = obj["metadata"]["name"], obj["kind"], _policy_step(obj, history)
         # A name such as `default` is in many errors, but not in these forms.
         quoted = [f'"{hook["name"]}"' for hook in rows(obj.get("webhooks"))] + [f"binding '{name}'", f"quota: {name}"]
         terms = (*quoted, *_SYMPTOMS.get(kind, ()))
@@ -84,7 +93,11 @@ def pod_security(namespace: Object, now: datetime) -> Iterator[Deviation]:
     level = mapping(namespace["metadata"].get("labels")).get(POD_SECURITY, "privileged")
     if level != "privileged":
         write = foreign_write(writes(namespace, now))
-        undo = NextStep(Shell(kubectl(namespace, "label", "--overwrite", f"{POD_SECURITY}=privileged"), CONTROLLER))
+        lift, back = (
+            Shell(kubectl(namespace, "label", "--overwrite", f"{POD_SECURITY}={value}"), CONTROLLER)
+            for value in ("privileged", level)
+        )
+        undo = with_rollback(NextStep(lift), back)
         found = f"has {POD_SECURITY}={level}, but its pods need privileges"
         yield Deviation(
             "", catalog.POLICY, title(namespace), found, undo, ("PodSecurity",), write.age if write else None
@@ -100,4 +113,6 @@ def node_edits(node: Object, now: datetime) -> Iterator[Deviation]:
                 f"{kubectl(node, 'annotate', f'{key}-')} && {restart_agent(agent, name).command}", CONTROLLER
             )
             found = f"has the annotation {key}={value} (by {write.manager})"
-            yield Deviation(name, catalog.POD_NETWORK, "the Node object", found, NextStep(remove), age=write.age)
+            back = Shell(kubectl(node, "annotate", "--overwrite", f"{key}={value}"), CONTROLLER)
+            undo = with_rollback(NextStep(remove), back)
+            yield Deviation(name, catalog.POD_NETWORK, "the Node object", found, undo, age=write.age)

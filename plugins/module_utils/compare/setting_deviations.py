@@ -17,13 +17,16 @@ from ..host import config_catalog as catalog
 from ..verify.probe_network import LARGE_PACKETS
 from ..verify.repairs import restart_agent
 from . import host_settings as kinds
-from .deviation import Deviation, describe_lines, distinct_terms
+from .deviation import Deviation, describe_lines, distinct_terms, with_rollback
 from .file_deviations import differing_lines
 from .peers import ComparedHost, peers_of
 
 # The interfaces that an agent creates, by the start of their names.
 _AGENTS = {"flannel": "flannel", "vxlan": "calico-node", "cilium": "cilium"}
 _RESTRICTIONS = ("disable_ipv6", "ip_no_pmtu_disc", "arp_ignore", "arp_filter", "ip_unprivileged_port_start")
+# Pod traffic needs these to be on. The effect of any other sysctl depends on the network and the load.
+_FORWARDING = ("forwarding", "ip_forward", "bridge-nf-call-iptables", "bridge-nf-call-ip6tables")
+_DISCARDING = ("blackhole", "unreachable", "prohibit")
 _EXECUTED = ("/opt/cni/bin", "/var/lib/containerd")
 # A setting of these kinds exists only while its interface or process does, so its absence says nothing.
 _DEPENDENT = (kinds.MTU, kinds.OFFLOAD, kinds.ADDRESS, kinds.SYSCTL, kinds.PORT, kinds.VERSION, kinds.MOUNT)
@@ -55,6 +58,7 @@ class DifferingSetting:
     name: str
     own: str | None
     expected: str | None
+    networks: Networks
 
     def run(self, *words: str | None) -> NextStep:
         command = shlex.join(word or "" for word in words)
@@ -65,11 +69,30 @@ class DifferingSetting:
         return NextStep(f"Have {agent} set it up again: ", restart_agent(agent, self.host.name)) if agent else None
 
 
-def _undo_route(setting: DifferingSetting) -> NextStep:
-    if setting.expected is None:
-        return setting.run("ip", "route", "delete", *(setting.own or "").split())
-    by_agent = setting.by_agent(setting.expected.partition(" dev ")[2])
-    return by_agent or setting.run("ip", "route", "replace", *setting.expected.split())
+def _is_within(address: str, networks: Iterable[str]) -> bool:
+    return any(
+        overlaps(address, [other]) and network(address).prefixlen >= network(other).prefixlen for other in networks
+    )
+
+
+def _undo_route(route: DifferingSetting) -> str:
+    """Only for one that leads to nothing but the cluster, and never for a default or connected route."""
+    words, is_discarding = (route.own or "").split(), (route.own or "").startswith(_DISCARDING)
+    if not _is_within(route.name, (*route.networks.internal, *(route.networks.machines if is_discarding else ()))):
+        return ""
+    if by_agent := route.by_agent((route.expected or "").partition(" dev ")[2]):
+        return by_agent
+    if words and not is_discarding and "via" not in words:
+        return ""
+    step = route.run("ip", "route", *(["replace", *route.expected.split()] if route.expected else ["delete", *words]))
+    return (
+        with_rollback(step, Shell(shlex.join(["ip", "route", "replace", *words]), route.host.name)) if words else step
+    )
+
+
+def _undo_sysctl(sysctl: DifferingSetting) -> str:
+    is_off = sysctl.name.endswith(_FORWARDING) and sysctl.own == "0"
+    return sysctl.run("sysctl", "-w", f"{sysctl.name}={sysctl.expected}") if is_off else ""
 
 
 def _undo_link(setting: DifferingSetting) -> NextStep:
@@ -96,21 +119,14 @@ _UNDO: dict[str, Callable[[DifferingSetting], str]] = {
     kinds.LINK: _undo_link,
     kinds.ADDRESS: _undo_link,
     kinds.ROUTE: _undo_route,
-    kinds.ROUTING_RULE: lambda rule: rule.run(
-        "ip", "rule", "add" if rule.own is None else "delete", *rule.name.split()
-    ),
-    kinds.NEIGHBOR: lambda entry: entry.run(
-        "ip", "neighbor", "delete", entry.name, "dev", entry.host.profile["uplink"]
-    ),
-    kinds.QDISC: lambda qdisc: qdisc.run("tc", "qdisc", "delete", "dev", qdisc.name, "root"),
     kinds.MTU: lambda link: link.run("ip", "link", "set", link.name, "mtu", link.expected),
-    kinds.SYSCTL: lambda sysctl: sysctl.run("sysctl", "-w", f"{sysctl.name}={sysctl.expected}"),
-    kinds.OFFLOAD: lambda link: link.run("ethtool", "-K", link.name, "tx-checksum-ip-generic", link.expected),
+    kinds.SYSCTL: _undo_sysctl,
     kinds.MOUNT: _undo_mount,
     kinds.PORT: _undo_port,
     kinds.UNIT: _undo_mask,
-    kinds.VERSION: lambda version: f"Install version {version.expected} of {version.name} on {version.host.name}",
 }
+# These are often deliberate, have no age, and appear in no error.
+_ONLY_LISTED = (kinds.ROUTING_RULE, kinds.NEIGHBOR, kinds.QDISC, kinds.OFFLOAD, kinds.VERSION)
 
 
 def _component(kind: str, name: str) -> str:
@@ -163,9 +179,9 @@ def _is_stricter(sysctl: DifferingSetting) -> bool:
     return own > expected if sysctl.name.endswith(_RESTRICTIONS) else own < expected
 
 
-def _is_harmful(kind: str, setting: DifferingSetting, networks: Networks) -> bool:
+def _is_harmful(kind: str, setting: DifferingSetting) -> bool:
     """Whether the host's value can break traffic or a component, as opposed to only being different."""
-    addresses = (*networks.internal, *networks.machines)
+    addresses = (*setting.networks.internal, *setting.networks.machines)
     rules = {
         kinds.ROUTE: overlaps(setting.name, addresses) and not (setting.name.endswith("/0") and setting.own),
         kinds.NEIGHBOR: overlaps(setting.name, addresses),
@@ -210,15 +226,16 @@ def _compare(
     values = {value(peer) for peer in peers}
     if len(values) != 1 or value(host) in values:
         return None
-    setting = DifferingSetting(host, name.replace(kinds.UPLINK, host.profile["uplink"]), value(host), values.pop())
+    setting = DifferingSetting(
+        host, name.replace(kinds.UPLINK, host.profile["uplink"]), value(host), values.pop(), networks
+    )
     if not _is_reported(kind, setting):
         return None
     found, terms = _describe(setting, names(peer.name for peer in peers)), distinct_terms([setting.name], ())
     terms += (LARGE_PACKETS,) if kind == kinds.MTU else ()
-    deviation = Deviation(
-        host.name, _component(kind, name), f"the {kind} {setting.name}", found, _UNDO[kind](setting), terms
-    )
-    return replace(deviation, is_harmful=_is_harmful(kind, setting, networks))
+    undo = _UNDO[kind](setting) if kind in _UNDO else ""
+    deviation = Deviation(host.name, _component(kind, name), f"the {kind} {setting.name}", found, undo, terms)
+    return replace(deviation, is_harmful=_is_harmful(kind, setting))
 
 
 def _running_flags(host: ComparedHost, hosts: Sequence[ComparedHost]) -> Iterator[Deviation]:
@@ -255,7 +272,7 @@ def _against_inventory(host: ComparedHost) -> Iterator[Deviation]:
 
 def compare_settings(host: ComparedHost, hosts: Sequence[ComparedHost], networks: Networks) -> Iterator[Deviation]:
     yield from _against_inventory(host)
-    for kind in _UNDO:
+    for kind in (*_UNDO, *_ONLY_LISTED):
         for name in sorted({name for peer in hosts for name in peer.profile["settings"][kind]}):
             if deviation := _compare(host, peers_of(host, hosts, _component(kind, name)), kind, name, networks):
                 yield deviation

@@ -94,6 +94,7 @@ class Symptom:
     # Empty if the failure is not on particular hosts.
     hosts: tuple[str, ...]
     is_everywhere: bool = False
+    is_pod_traffic: bool = False
 
 
 def dependencies_of(row: Result) -> Dependencies | None:

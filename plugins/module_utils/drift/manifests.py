@@ -39,7 +39,11 @@ SIGNER_FLAG = "--cluster-signing-cert-file"
 # kubeadm mounts these directories only if they exist, so they come and go with OS packages.
 OPTIONAL_MOUNT = re.compile(r"/etc/pki(/ca-trust|/tls/certs)?|/(etc|usr/share|usr/local/share)/ca-certificates")
 # The values of all other fields are hidden, because users may put secrets anywhere.
-SHOWN_FIELD = re.compile(r"image(PullPolicy)?|resources\..*|\w+Probe\.\w*(Seconds|Threshold)|spec\.priority\w*")
+SHOWN_FIELD = re.compile(
+    r"image(PullPolicy)?|name|ports|resources\..*|\w+Probe\.(\w*(Seconds|Threshold)|\w+\.(host|port|scheme))"
+    r"|(spec\.)?securityContext\..*|spec\.(priority\w*|host[A-Z]\w*|dnsPolicy)"
+    r"|metadata\.(name|namespace|labels\.(component|tier)|annotations\.kubeadm\.kubernetes\.io/.*)"
+)
 
 
 def _fields(value: Any, path: str) -> Iterator[tuple[str, str]]:

@@ -131,3 +131,14 @@ def test_an_addons_evidence_includes_the_previous_run_of_its_init_container() ->
     assert "the previous" in str(reader.errors["web"])
     queries = [request.query for request in api.sent("GET */log*")]
     assert [(query["container"], query.get("previous")) for query in queries] == [("setup", "true"), ("setup", None)]
+
+
+def test_only_a_persons_webhook_may_be_deleted_and_it_can_be_restored() -> None:
+    def steps(*managers: str) -> list[str]:
+        history = [{"manager": manager, "fieldsV1": {"f:webhooks": {}}} for manager in managers]
+        hook = {"kind": "ValidatingWebhookConfiguration", "metadata": {"name": "a", "managedFields": history}}
+        return [deviation.undo for deviation in policy_deviations.added_policy(hook, NOW)]
+
+    assert steps("quorum.kubeadm", "controller") == []
+    assert "kubectl" not in steps("kyverno", "kubectl-edit")[0]
+    assert all(f"kubectl {verb} " in steps("kubectl-create")[0] for verb in ("get", "delete", "create"))

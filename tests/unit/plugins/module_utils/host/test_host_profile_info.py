@@ -53,11 +53,15 @@ def test_healthy_hosts_do_not_differ_and_an_unknown_cause_is_called_so(cluster: 
 )
 def test_the_printed_command_undoes_an_edit(cluster: Cluster, path: str, old: str, new: str) -> None:
     cluster.nodes["w2"].edit(path, old, new)
+    edited = cluster.nodes["w2"].read_text(path)
     (row,) = cluster.explain(failure("api access", "w2"))
     assert f"Likely cause: {path} on w2" in row["found"]
     cluster.nodes["w2"].follow(row)
     cluster.explain(NOT_READY)
     assert cluster.comparison.deviations == []
+    if new or path == FLAGS:
+        cluster.nodes["w2"].follow(row, alternative=1)
+        assert cluster.nodes["w2"].read_text(path) == edited
 
 
 def test_a_file_of_the_inventory_is_restored_and_its_old_content_is_kept(cluster: Cluster) -> None:
@@ -80,6 +84,8 @@ def test_nothing_is_written_unless_every_file_has_a_source(cluster: Cluster) -> 
         restore_files(node, [CONFIG, "/etc/hosts"], [])
     with pytest.raises(RefusedError, match="does not have the file"):
         copy_files(node, {CONFIG: b"new", "/etc/kubernetes/pki/ca.crt": b""})
+    with pytest.raises(RefusedError, match="damaged"):
+        copy_files(node, {CONFIG: b"new", "/etc/kubernetes/pki/sa.key": bytes(9)})
     assert node.read_text(CONFIG) == "edited"
 
 
@@ -127,36 +133,40 @@ def test_a_forward_chain_is_named_once_and_its_step_keeps_the_users_rules(cluste
 
 
 @pytest.mark.parametrize(
-    ("output", "command"),
+    ("output", "named"),
     [
         (
             {"ip rule": "100:\tfrom all to 10.0.0.0/8 lookup 52", "ip route show": "default dev wg0"},
-            "ip rule delete pref 100 from all to 10.0.0.0/8 lookup 52",
+            "routing rule pref 100 from all to 10.0.0.0/8 lookup 52",
         ),
-        ({"ip neighbor": "192.0.2.1 lladdr 02:00:00:00:00:01 PERMANENT"}, "ip neighbor delete 192.0.2.1 dev ens5"),
-        ({"tc qdisc": "qdisc tbf 8001: dev ens5 root rate 1Kbit"}, "tc qdisc delete dev ens5 root"),
+        ({"ip neighbor": "192.0.2.1 lladdr 02:00:00:00:00:01 PERMANENT"}, "static neighbor 192.0.2.1"),
+        ({"tc qdisc": "qdisc tbf 8001: dev ens5 root rate 1Kbit"}, "queueing discipline ens5"),
         (
             {"iptables-nft-save": "*raw\n[0:0] -A OUTPUT -j DROP\n[7:70] -A OUTPUT -p udp --dport 8472 -j DROP"},
-            "iptables-nft -t raw -D OUTPUT -p udp --dport 8472 -j DROP",
+            "iptables-nft -t raw -A OUTPUT -p udp --dport 8472 -j DROP",
         ),
         (
             {
                 "nft list": "table inet t",
                 "nft --handle": "chain c {\ntcp dport 25 drop # handle 2\nudp dport 8472 drop # handle 3",
             },
-            "nft delete rule inet t c handle 3",
+            "inet t c udp dport 8472 drop",
         ),
     ],
 )
-def test_live_network_state_is_compared_with_the_peers(cluster: Cluster, output: dict[str, str], command: str) -> None:
+def test_live_network_state_is_listed_without_a_command(cluster: Cluster, output: dict[str, str], named: str) -> None:
     cluster.nodes["w2"].outputs |= output
-    assert read_step(cluster.explain(*CUT_OFF)[0]).actions == (Shell(command, "w2"),)
+    row = cluster.explain(*CUT_OFF)[0]
+    assert [named in line for line in row["differences"]] == [True]
+    assert row["next_step"] == "The cause is unknown. Restart it"
 
 
 def test_routes_and_sysctls(cluster: Cluster) -> None:
     node = cluster.nodes["w2"]
     node.routes += ["198.51.100.0/24 dev docker0", "blackhole 10.244.1.0/25"]
-    assert cluster.explain(*CUT_OFF)[0]["next_step"] == "On w2: ip route delete blackhole 10.244.1.0/25"
+    assert read_step(cluster.explain(*CUT_OFF)[0]).alternatives == tuple(
+        (Shell(f"ip route {verb} blackhole 10.244.1.0/25", "w2"),) for verb in ("delete", "replace")
+    )
     node.routes = [route for route in node.routes if "10.244.1." not in route]
     assert "the route 10.244.1.0/24 on w2 is missing" in cluster.explain(*CUT_OFF)[0]["found"]
     write(node, "/proc/sys/net/ipv4/conf/flannel.1/forwarding", "0")
@@ -181,7 +191,7 @@ def test_the_same_edit_on_several_hosts_is_one_row_and_one_run(cluster: Cluster)
 
 
 def test_a_file_comes_before_the_route_that_follows_from_it(cluster: Cluster) -> None:
-    write(cluster.nodes["w2"], "/etc/cni/net.d/05-other.conflist", "{}")
+    write(cluster.nodes["w2"], "/etc/cni/net.d/05-other.conflist", '{"ipam": {}}')
     cluster.nodes["w2"].routes.append("10.244.250.0/24 dev cni1")
     cluster.age = MONTH
     assert "Likely cause: /etc/cni/net.d/05-other.conflist" in cluster.explain(*CUT_OFF)[0]["found"]
@@ -189,7 +199,7 @@ def test_a_file_comes_before_the_route_that_follows_from_it(cluster: Cluster) ->
 
 def test_a_comment_in_a_rule_stays_text() -> None:
     (rule,) = parse_iptables("iptables", '*filter\n[1:1] -A INPUT -m comment --comment "$(id)" -j DROP')
-    assert rule["undo"] == "iptables -t filter -D INPUT -m comment --comment '$(id)' -j DROP"
+    assert rule["text"] == "iptables -t filter -A INPUT -m comment --comment '$(id)' -j DROP"
 
 
 def test_no_secret_leaves_a_host(cluster: Cluster) -> None:
