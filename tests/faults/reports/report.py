@@ -186,6 +186,8 @@ def restore(data: Run) -> list[str]:
         rows.append([run["name"], f"{run['seconds']:.0f}", first, *writes, verdict(run["problem"], "passed")])
     names = ("restore_etcd.yml", "the bare commands")
     timed = [run for run in data["runs"] if run["first"]]
+    # Rows without a profile are from another machine and another release.
+    timed = [run for run in timed if run.get("phases")] or timed
     ours, bare = ([run["first"] for run in timed if run["name"].startswith(name)] for name in names)
     ratio = ""
     if ours and bare:
