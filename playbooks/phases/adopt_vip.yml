@@ -38,6 +38,7 @@
         args:
           port: "{{ kube_api_port }}"
           bind_port: "{{ kube_api_bind_port }}"
+          accept_losses: "{{ lookup('quorum.kubeadm.option', 'adopt_vip_accept_losses') }}"
       register: __plan
       run_once: true
 

@@ -6,11 +6,11 @@
 from __future__ import annotations
 
 from .host_keys import host_key_step
-from .next_steps import OR, THEN_RERUN, Manual, NextStep, SetVariable
+from .next_steps import OR, THEN_RERUN, Manual, NextStep
 
 PROMPT_TIMEOUT = "waiting for privilege escalation prompt"
 NOT_ROOT = "Ansible does not run as root on this host, because ansible_become is not enabled"
-ENABLE_BECOME = NextStep(SetVariable("ansible_become", True), " for it, ", THEN_RERUN)
+ENABLE_BECOME = NextStep(Manual("Set `ansible_become: true` for it"), ", ", THEN_RERUN)
 
 
 def sudo_prompt_step(problem: str) -> NextStep:

@@ -31,7 +31,7 @@ _ESCAPE = re.compile(rf"\\(x..|u....|U........|\r?\n[ \t\r\n]*|.)|{_BREAKS.patte
 _ESCAPED = dict(zip('0abt\tnvfre "/\\N_LP', '\0\a\b\t\t\n\v\f\r\x1b "/\\\x85\xa0\u2028\u2029'))
 
 
-class Scalar(str):
+class SourceScalar(str):
     # Its span in the source, with any quotes.
     start = end = 0
     # In a block sequence, the position of its dash.
@@ -39,7 +39,7 @@ class Scalar(str):
 
 
 def parse(text: str) -> Any:
-    """The first document, as dicts, lists and Scalars. An omitted value is None. Raises ValueError."""
+    """The first document, as dicts, lists and strings. An omitted value is None. Raises ValueError."""
     header = _HEADER.match(text)
     start = header.end() if header else 0
     end = _DOCUMENT_END.search(text, start)
@@ -117,8 +117,8 @@ class _Parser:
         self._take(_SPACE)
         return self._column(self._at) if self._at < len(self._text) else -1
 
-    def _scalar(self, value: str, start: int) -> Scalar:
-        scalar = Scalar(value)
+    def _scalar(self, value: str, start: int) -> SourceScalar:
+        scalar = SourceScalar(value)
         scalar.start, scalar.end = start, self._at
         return scalar
 
@@ -142,7 +142,7 @@ class _Parser:
         items = []
         while self._next_column() == column and (dash := self._take(_DASH)):
             items.append(self._block_node(column))
-            if isinstance(items[-1], Scalar):
+            if isinstance(items[-1], SourceScalar):
                 items[-1].dash = dash.start()
         return items
 
@@ -162,7 +162,7 @@ class _Parser:
             return self._anchors[named[1]]
         if alias := self._take(_ALIAS):
             value = self._anchors[alias[1]]
-            return self._scalar(value, alias.start()) if isinstance(value, Scalar) else value
+            return self._scalar(value, alias.start()) if isinstance(value, SourceScalar) else value
         if quoted := self._take(_QUOTED):
             return self._scalar(_unquote(quoted[0]), quoted.start())
         if self._take_mark("["):
@@ -180,7 +180,7 @@ class _Parser:
                 self._fail()
         return entries
 
-    def _plain_scalar(self, plain: re.Pattern[str], indent: int) -> Scalar | None:
+    def _plain_scalar(self, plain: re.Pattern[str], indent: int) -> SourceScalar | None:
         start = self._at
         if self._text.startswith(("'", '"'), start):
             self._fail()
@@ -193,7 +193,7 @@ class _Parser:
             self._at = line.end()
         return self._scalar(_BREAKS.sub(_fold, self._text[start : self._at]), start)
 
-    def _block_scalar(self, header: re.Match[str], indent: int) -> Scalar:
+    def _block_scalar(self, header: re.Match[str], indent: int) -> SourceScalar:
         style, options = header.groups()
         first, digit = self._sees(_BREAKS), options.strip("+-")
         width = indent + int(digit) if digit else max(self._column(first.end()) if first else 0, indent + 1)

@@ -14,7 +14,7 @@ from functools import lru_cache
 from typing import Any
 
 from ..common.unchecked import items, mapping, rows
-from ..common.yaml_source import Scalar, parse
+from ..common.yaml_source import SourceScalar, parse
 
 _FLAG = re.compile(r"--?([A-Za-z][^=]*)")
 _USEFUL_LINE = re.compile(r"""^ *(?:- ['"]?--|(?:- )?image:).*""", re.MULTILINE)
@@ -47,7 +47,7 @@ class StaticPodManifest:
     pod: str = ""
     # These describe the container that has the pod's name, or else the first one.
     image: str = ""
-    words: tuple[Scalar, ...] = ()
+    words: tuple[SourceScalar, ...] = ()
     flags: tuple[Flag, ...] = ()
     variables: tuple[str, ...] = ()
     # The host path of each mount path, for all containers.
@@ -98,7 +98,9 @@ def read_manifest(text: str) -> StaticPodManifest:
     metadata, spec = mapping(document.get("metadata")), mapping(document.get("spec"))
     name, containers = _text(metadata.get("name")), rows(spec.get("containers"))
     main = min(containers, key=lambda container: container.get("name") != name) if containers else _intact_lines(text)
-    words = tuple(word for key in ("command", "args") for word in items(main.get(key)) if isinstance(word, Scalar))
+    words = tuple(
+        word for key in ("command", "args") for word in items(main.get(key)) if isinstance(word, SourceScalar)
+    )
     return StaticPodManifest(
         pod=f"{_text(metadata.get('namespace')) or 'default'}/{name}" if document.get("kind") == "Pod" and name else "",
         image=_text(main.get("image")),

@@ -12,7 +12,7 @@ import json
 import re
 from collections.abc import Callable, Iterable, Sequence
 
-from ..common.yaml_source import Scalar
+from ..common.yaml_source import SourceScalar
 from .manifest import read_manifest
 
 _NEXT_COMMA = re.compile(r"((?:\s|#.*\n)*),")
@@ -53,7 +53,7 @@ def with_flag(manifest: str, name: str, value: str) -> str:
     return with_changed_values(manifest, [name], lambda _current: value)
 
 
-def _without_word(manifest: str, word: Scalar) -> str:
+def _without_word(manifest: str, word: SourceScalar) -> str:
     after = manifest[word.end :]
     if word.dash is None:
         before, comma = manifest[: word.start], _NEXT_COMMA.match(after)

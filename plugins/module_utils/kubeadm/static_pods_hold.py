@@ -74,8 +74,8 @@ def stop_pods(runner: StaticPodRunner, names: Sequence[str], *, graceful: bool =
     delay = shutdown_delay.seconds({**status.saved_manifests, **status.manifests}.get(API, ""))
     client_seconds = CLIENT_SECONDS + delay if ETCD in names else KUBELET_SECONDS
     etcd = [ETCD] if ETCD in names else []
-    in_turn = [(clients, client_seconds), (etcd, KUBELET_SECONDS)]
-    for group, seconds in in_turn if graceful else [(clients + etcd, FENCE_SECONDS)]:
+    stages = [(clients, client_seconds), (etcd, KUBELET_SECONDS)]
+    for group, seconds in stages if graceful else [(clients + etcd, FENCE_SECONDS)]:
         for name in group:
             if name in status.manifests:
                 pods.save_manifest(name)

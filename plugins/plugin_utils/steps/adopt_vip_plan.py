@@ -8,6 +8,7 @@ Reads the facts, and the results of `adopt_balancer` that the load balancers and
 Options:
     port: The API's port on the VIP.
     bind_port: The port of the API servers.
+    accept_losses: The playbook's option `adopt_vip_accept_losses`.
 
 Results:
     plan: `target`, the state in which the load balancers end, and the cluster's `ca_pem`.
@@ -33,6 +34,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step impo
 SPEC: dict[str, Any] = {
     "port": {"type": "int", "required": True},
     "bind_port": {"type": "int", "required": True},
+    "accept_losses": {"type": "bool", "default": False},
 }
 
 
@@ -57,5 +59,5 @@ class Step(OperationStep):
             if "balancer" in result
         }
         rollback = any(self.option(name, task_vars) for name in ("adopt_vip_rollback", "adopt_rollback"))
-        accepts_losses = bool(self.option("adopt_vip_accept_losses", task_vars))
+        accepts_losses = options["accept_losses"]
         return plan_vip(VipRequest(cluster, balancers, options["port"], options["bind_port"], rollback, accepts_losses))

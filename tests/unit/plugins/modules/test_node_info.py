@@ -26,7 +26,7 @@ KEYS = {
     "cgroup_controllers", "cpu_level", "missing_commands", "running", "health", "etcd_sync_ms",
 }  # fmt: skip
 KUBERNETES = {
-    "proxied_pods", "second_manifests",
+    "key_marks", "proxied_pods", "second_manifests",
     "kubelet_version", "kubeadm_version", "containerd_version", "ca_pem", "etcd_ca_pem", "kubelet_conf", "admin_conf",
     "front_proxy_ca_pem", "endpoint_addresses",
     "bootstrap_conf", "manifests", "marker", "endpoint_change", "etcd_data", "etcd_initial", "etcd_start",
