@@ -53,7 +53,7 @@ class RunningControlPlane:
 
 
 def _flags(manifest: str | None) -> dict[str, str]:
-    return flags_of(command_line(manifest))
+    return flags_of(command_line(manifest or ""))
 
 
 def _section(cluster: Document, component: str) -> Document:

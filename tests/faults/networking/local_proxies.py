@@ -36,6 +36,8 @@ from tests.faults.support.steps import Passed
 from tests.lanes import KUBE_VERSION
 
 NAME, STEPS = "local-proxies", range(1, 19)
+# These steps alone need no Traefik, which takes long to compile.
+ONLY_FAULTS = {1, 3}
 MACHINES = ("cp1", "cp2", "cp3", "w1", "w2")
 ABSENT, HOST = "w2", f"{workload.NAME}.{addons.DOMAIN}"
 # HAProxy stays, because a bundle installs no packages.
@@ -48,14 +50,15 @@ def prepare(lab: ProxyLab, names: Sequence[str]) -> None:
     lab.on_each(names, f"set -e\n{REMOVE_PACKAGES}\n{SAMPLE_LESS_OFTEN}")
 
 
-def install(lab: ProxyLab) -> str:
+def install(lab: ProxyLab, *, with_ingress: bool) -> str:
     site = lab.site
 
     def prepare_all(names: Sequence[str]) -> None:
         problem = local_proxies_network.problem(site.settings, "w1", ["cp1", "cp2"])
         require(not problem, problem)
         prepare(lab, names)
-        addons.prepare(site.settings, ["traefik"], [RELINKED, KUBE_VERSION], site.inventory)
+        if with_ingress:
+            addons.prepare(site.settings, ["traefik"], [RELINKED, KUBE_VERSION], site.inventory)
 
     remark = lab.install(RELINKED, prepare_all)
     eventually(partial(lab.clients_problem, PROXY), 20)
@@ -144,10 +147,11 @@ def replace_without_worker(lab: ProxyLab, old: str, new: str) -> str:
     return Passed(f"`{command}` repaired {ABSENT}" + ("" if output else "; an earlier attempt ran the replacement"))
 
 
-def groups(lab: ProxyLab) -> dict[int, Steps]:
+def groups(lab: ProxyLab, *, with_ingress: bool = True) -> dict[int, Steps]:
+    title = f"`site` installs the cluster{' and Traefik' if with_ingress else ''}"
     return {
         1: [
-            ("`site` installs the cluster and Traefik", partial(install, lab)),
+            (title, partial(install, lab, with_ingress=with_ingress)),
             ("an application responds, and `site` changes nothing", partial(serve_application, lab)),
             ("control planes lose power and freeze", partial(local_proxies_gaps.faults, lab)),
             ("`upgrade`", partial(local_proxies_gaps.upgrade, lab)),
@@ -163,7 +167,7 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     # A lab for monitors has the package repository.
     lab = ProxyLab(Site(replace(site.settings, routed=True, monitored=True), MACHINES, site.work), NAME)
     # The faults are healed even if a gap was too long.
-    return lab.rows(groups(lab), only, continues_after=(3,))
+    return lab.rows(groups(lab, with_ingress=set(only) != ONLY_FAULTS), only, continues_after=(3,))
 
 
 def section(data: report_rows.Run) -> list[str]:

@@ -121,12 +121,6 @@ def faults(lab: ProxyLab) -> str:
     return result
 
 
-def lost_control_planes(cluster: BenchCluster, client: str, progress: Progress) -> str:
-    """Measure the four faults through the proxy of `client`, on any lab cluster, and bring its machines back."""
-    cluster.proxy_node = client
-    return measure_all(cluster, progress, scenarios(cluster))
-
-
 def faults_with_short_elections(lab: ProxyLab) -> str:
     """With etcd's default timeout, a write that is retried after one second can still be sent to the dead leader."""
     cluster, flag = lab.site.cluster, f"--election-timeout={SHORT_ELECTION_MS}"
