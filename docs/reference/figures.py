@@ -52,11 +52,6 @@ def section_of(figure: Figure) -> Section:
     return recorded[name]
 
 
-def is_measured(figure: Figure, section: Section) -> bool:
-    """A figure that is `pending` may be missing from the recorded results, because they are older than it."""
-    return bool(re.search(figure["pattern"], section.text) if figure.get("pending") else section.text)
-
-
 def rows_of(figure: Figure, section: Section) -> list[Row]:
     return [] if "pattern" in figure else section.select(_columns(figure)[0], figure.get("row", ""))
 
@@ -120,10 +115,7 @@ def render() -> str:
         found = [(figure, section_of(figure)) for figure in topic["figures"]]
         columns = {
             "Measurement": [figure["text"] for figure, _section in found],
-            "Result": [
-                value(figure, section) if is_measured(figure, section) else "Not measured yet"
-                for figure, section in found
-            ],
+            "Result": [value(figure, section) if section.text else "Not measured yet" for figure, section in found],
             "Target": [target(*pair) for pair in found],
             "Valid, invalid runs": [runs(figure, section) if section.text else "-" for figure, section in found],
             "CPU": [", ".join(section.processors) or "-" for _figure, section in found],

@@ -6,14 +6,13 @@
 #   pattern   a regular expression to apply to the section's text, if there is no `take`
 #   show      the format of the result
 #   target    the goal, if the row has no `goal` column; "-" if it has none
-#   pending   true if the recorded results may not match `pattern` yet
 #   headline  the row's text in the README, if it appears there. It must name its conditions
 #   headline_show  the format of the result in the README, if `show` needs the introduction of its topic
 Durations:
   intro: |-
     Times exclude downloads, and repeated runs show the median. The [baseline scripts](../bench/README.md#baselines) run the same
     commands without any checks. On two shared cores, Ansible's own CPU time adds to every duration, so the ratios to them depend on the CPU
-    and, except for a restore, have no target. The comparisons with the last release alternate between both versions on one cluster.
+    and have no target. The comparisons with the last release alternate between both versions on one cluster.
 
     Nodes take turns in an upgrade, so each adds its own overhead. `tests/unit/plays/test_roll_cost_plays.py` counts it with two load
     balancers. With a bundle, Ansible forks 12 times in a worker's turn, and 32 times in a control plane's, which makes 20 remote
@@ -62,16 +61,60 @@ Durations:
       take: ["ratio", "upgrade.yml s"]
       show: "{1} s, {0} times the script"
       target: "-"
-    - text: "Restore a 100 MB snapshot, until the first successful write"
-      from: [faults, restore]
-      pattern: 'the playbook took (\d+) s, ([\d.]+) times'
-      show: "{0} s, {1} times the script"
-      target: "90 s, 1.5 times"
     - text: "A worker loses power, until its pod is ready on another node"
       headline: "A worker loses power, until its pod is ready on another node"
       from: [bench, failover]
       take: ["measured"]
       row: "a worker loses power, until its pod is ready elsewhere, median"
+Restores:
+  intro: |-
+    `restore_etcd` and a [script without checks](../bench/README.md#baselines) take turns restoring a 100 MB snapshot on three members.
+    The figures are medians of two runs each. A client writes throughout, with CPU priority, which leaves less than one core for the
+    controller and all members until the control plane stops.
+
+    The playbook misses its target because of three safety steps, all of which run while the old cluster is still serving:
+
+    - It reads the whole snapshot, to check its checksum, its cluster and the encryption keys that it needs.
+    - Each member verifies its copy again, and then the restored database.
+    - Each host gets a lock and a record, so that an interrupted restore can be resumed, and no other playbook runs over it.
+
+    Both methods usually lose 14 s in etcd's initial corruption check, in which members that start together wait for each other.
+  figures:
+    - text: "From the command to the first successful write"
+      from: [faults, restore]
+      pattern: 'the playbook took (\d+) s, ([\d.]+) times'
+      show: "{0} s, {1} times the script"
+      target: "90 s, 1.5 times"
+    - text: "Load the playbook"
+      from: [faults, restore]
+      pattern: 'restore_etcd.yml, until.*?Start (\d+) s'
+      show: "{} s, and none in the script"
+      target: "-"
+    - text: "Take the lock, examine every member and the snapshot"
+      from: [faults, restore]
+      pattern: 'restore_etcd.yml, until.*?Plan (\d+) s'
+      show: "{} s, and none in the script"
+      target: "-"
+    - text: "Copy the snapshot, verify it, restore it, and verify the result"
+      from: [faults, restore]
+      pattern: 'restore_etcd.yml, until.*?Snapshot (\d+) s[\s\S]*?commands, until.*?copied (\d+) s, restored (\d+) s'
+      show: "{} s, and {} + {} s in the script"
+      target: "-"
+    - text: "Lock each host, record the restore, and stop the control plane"
+      from: [faults, restore]
+      pattern: 'restore_etcd.yml, until.*?Fence (\d+) s[\s\S]*?commands, until.*?stopped (\d+) s'
+      show: "{} s, and {} s in the script"
+      target: "-"
+    - text: "Start etcd, and compare the members' data"
+      from: [faults, restore]
+      pattern: 'restore_etcd.yml, until.*?Restore (\d+) s[\s\S]*?commands, until.*?etcd (\d+) s'
+      show: "{} s, and {} s in the script"
+      target: "-"
+    - text: "Restart the kubelets, and start the API servers"
+      from: [faults, restore]
+      pattern: 'restore_etcd.yml, until.*?Kubelets (\d+) s.*?planes (\d+) s[\s\S]*?commands, until.*?serving (\d+) s'
+      show: "{} + {} s, and {} s in the script"
+      target: "-"
 Pod startup:
   intro: |-
     As in the Kubernetes SLO, the time runs from a pod's creation until a watch reports its container as started, without image
@@ -135,12 +178,10 @@ API gaps:
       from: [bench, faults]
       pattern: 'a patient client when a control plane freezes and resumes \| ([\d.]+) s'
       target: "4 s"
-      pending: true
     - text: "A patient client when the etcd leader loses power"
       from: [bench, faults]
       pattern: 'a patient client when the etcd leader.s machine loses power \| ([\d.]+) s'
       target: "4 s"
-      pending: true
     - {text: "An API server is killed", from: [bench, faults], row: "an API server"}
     - {text: "The load balancer with the VIP loses power", from: [bench, faults], row: "the load balancer with the VIP"}
     - {text: "The active HAProxy is killed", from: [bench, faults], row: "the active HAProxy"}
@@ -177,17 +218,14 @@ API gaps:
       from: [faults, local-proxies]
       pattern: 'a follower freezes: gap [\d.]+ s, patient reader ([\d.]+) s'
       target: "4 s"
-      pending: true
     - text: "The same when the leader freezes, for a read"
       from: [faults, local-proxies]
       pattern: 'the leader freezes: gap [\d.]+ s, patient reader ([\d.]+) s'
       target: "4 s"
-      pending: true
     - text: "The same for a write"
       from: [faults, local-proxies]
       pattern: 'the leader freezes: gap [\d.]+ s, patient reader [\d.]+ s, patient writer ([\d.]+) s'
       target: "-"
-      pending: true
     - text: "The leader loses power, with `etcd_election_ms: 500`"
       from: [faults, local-proxies]
       pattern: 'etcd_election_ms: 500`.*?the leader loses power: gap ([\d.]+) s'
@@ -206,7 +244,10 @@ The quick start's cluster:
     `kubectl get nodes` starts every 0.5 s with the [unedited kubeconfig](teams.md#the-admin-kubeconfig), so no gap can be shorter than
     that. It has CPU priority, as do etcd, the API servers and the proxies. The long-running client is the official Python client, which
     reads the kubeconfig once. The DNS name is in `/etc/hosts`, with the affected machine's address first. Except during
-    `recover_quorum`, a compiler used the host's idle CPU time for most of the run.
+    `recover_quorum`, other work used the host's idle CPU time for most of the run.
+
+    `recover_quorum` starts 10 s after the loss. Without quorum, the surviving API server and etcd keep more than one of the two cores
+    busy, so they get no priority over Ansible in this step. The margin is small, and a slower host misses these targets.
   figures:
     - text: "kubectl's longest gap during a patch upgrade"
       from: [faults, quick-start]

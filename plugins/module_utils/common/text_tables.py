@@ -65,7 +65,7 @@ def wrap(text: str, width: int, initial_indent: str = "", subsequent_indent: str
     commands = {str(action) for actions in alternatives_of(text) for action in actions if action.IS_COMMAND}
     if commands:
         choices = "|".join(map(re.escape, sorted(commands, key=len, reverse=True)))
-        text = re.sub(rf"({choices})([.,;]?(?: |$))?", _unbroken, text)
+        text = re.sub(rf"({choices})([.,;:]?(?: |$))?", _unbroken, text)
     wrapper = textwrap.TextWrapper(
         width, initial_indent, subsequent_indent, break_long_words=False, break_on_hyphens=not commands
     )

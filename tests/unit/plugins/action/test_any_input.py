@@ -13,6 +13,8 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import all_options
 from tests.unit.plugins.action.test_single_mistakes import INVENTORY, Run, run  # noqa: F401 - a fixture
 
+# These are parameters that playbooks pass to the role, not settings of an inventory.
+SET_BY_PLAYBOOK = {"kube_preflight_groups", "kube_preflight_quiet"}
 VALUES: tuple[object, ...] = (
     *("", " ", "https://10.0.0.100", "[", "a:b", "::", "a..b", "\u00b2", "1e999", "%s{0}", "a" * 300, "10.0.0.0/33"),
     *(None, True, -1, 1.5, 10**30, [], [None], [[1]], [{}], {"a": None}, {"a": [{"b": 1}]}, {"": ""}),
@@ -20,7 +22,7 @@ VALUES: tuple[object, ...] = (
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", sorted(all_options()))
+@pytest.mark.parametrize("name", sorted(all_options().keys() - SET_BY_PLAYBOOK))
 def test_no_value_ends_in_an_exception(run: Run, monkeypatch: pytest.MonkeyPatch, name: str) -> None:  # noqa: F811 - the fixture
     monkeypatch.setattr(socket, "getaddrinfo", MagicMock(side_effect=socket.gaierror))
     run.path = run.path.with_name("inventory")
