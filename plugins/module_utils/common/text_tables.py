@@ -12,7 +12,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from .findings import FATAL, Finding
-from .next_steps import alternatives_of
+from .next_steps import ANY_INVENTORY, alternatives_of
 from .report_rows import counted
 
 ACTIONS = {
@@ -34,6 +34,8 @@ HOSTS_SHOWN = 30
 MIN_WIDTH = 60
 COLUMN_LIMIT = 30
 REFUSAL = "Preflight found "
+# A text from a task's result already has the run's inventory, but its actions do not.
+INVENTORY_ARGUMENTS = r"(?: -i (?:'[^']*'|\S*[^\s.,;:]))+"
 UNBREAKABLE, LINE_END = "\N{NO-BREAK SPACE}", "\N{LINE SEPARATOR}"
 
 
@@ -65,6 +67,7 @@ def wrap(text: str, width: int, initial_indent: str = "", subsequent_indent: str
     commands = {str(action) for actions in alternatives_of(text) for action in actions if action.IS_COMMAND}
     if commands:
         choices = "|".join(map(re.escape, sorted(commands, key=len, reverse=True)))
+        choices = choices.replace(re.escape(f" {ANY_INVENTORY}"), INVENTORY_ARGUMENTS)
         text = re.sub(rf"({choices})([.,;:]?(?: |$))?", _unbroken, text)
     wrapper = textwrap.TextWrapper(
         width, initial_indent, subsequent_indent, break_long_words=False, break_on_hyphens=not commands

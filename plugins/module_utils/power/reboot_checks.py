@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from ..common.findings import Finding, fatal, warning
+from ..common.login_errors import login_step
 from ..common.next_steps import OR, NextStep, Playbook, Rerun, Shell, Wait, read_step
 from ..operation.checks import AGAIN, is_essential
 from ..operation.schedule import OUT_OF_SERVICE, Roll
@@ -84,7 +85,8 @@ def advice(cluster: PoweredCluster, roll: Roll) -> dict[tuple[str, str], str]:
         name = machine.name
         if machine.problem and (name in hosts or is_essential(cluster, machine)):
             wait = NextStep("If an interrupted run was rebooting it, ", Wait("it is back"))
-            steps[name, "unreachable"] = NextStep(wait, OR, ". Otherwise repair or remove it, ", AGAIN)
+            step = NextStep(wait, OR, ". Otherwise repair or remove it, ", AGAIN)
+            steps[name, "unreachable"] = login_step(machine.problem) or step
         elif is_out_of_service(machine) and _holds_back_vip(machine, cluster):
             # A run that is refused continues with nothing, so it must not leave the operator waiting without a VIP.
             steps[name, "resume"] = NextStep("Run ", Shell("systemctl start keepalived", name), " there")

@@ -68,7 +68,7 @@ ONLY_OUTSIDE, NO_API_SERVER = "only clients outside the cluster are affected", "
 INVALID_CERTIFICATE = "expired|not valid before|etcd-\\w+: is not valid for|is absent|is damaged|not signed"
 
 LAYERS = (
-    Layer("hosts", MACHINE),
+    Layer("hosts", (*MACHINE, "backups")),
     Layer("addresses", MACHINE),
     Layer("disks", ("certificates", *MACHINE), ("backups",)),
     Layer("files", ("certificates", "services", "static pods", *NODE), ("api endpoint",)),

@@ -8,7 +8,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
-from ..common.next_steps import Manual, NextStep, Playbook
+from ..common.next_steps import Manual, NextStep
+from ..common.paths import STATIC_PODS
 from ..common.report_rows import Row
 from ..common.unchecked import items, mapping, rows
 from ..common.urls import https_url
@@ -43,7 +44,9 @@ def dead_endpoint_row(address: str, mirror_pods: Sequence[Object]) -> Row:
     step = NextStep(Manual("Find the API server that runs with this --advertise-address, and correct or stop it"))
     if hosts := sorted(_advertisers(address, mirror_pods)):
         found += f". It is the --advertise-address on {', '.join(hosts)}"
-        step = NextStep("Write the manifest again: ", Playbook("rolling_restart", nodes=hosts))
+        # rolling_restart refuses to change this flag.
+        edit = f"In {STATIC_PODS}/kube-apiserver.yaml on {hosts[0]}, set that flag to the node's own address"
+        step = NextStep(Manual(edit, hosts[0]), ". This restarts its API server")
     return Row(CHECK, address, "fail", found, step, EXPIRY_SECONDS)
 
 

@@ -12,8 +12,7 @@ from typing import Any
 from ansible.plugins.action.normal import ActionModule as NormalAction
 from ansible.plugins.loader import connection_loader, test_loader
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.login_errors import ENABLE_BECOME, NOT_ROOT
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.login_errors import NOT_ROOT
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.down_hosts import (
     SshRecord,
     connecting,
@@ -48,7 +47,7 @@ class CollectionAction(TimeoutsAction):
             if record and not (
                 self._connection.become or self._task.delegate_to or record.logs_in_as_root(self._connection)
             ):
-                return {"failed": True, **InputError(NOT_ROOT, next_step=ENABLE_BECOME).result()}
+                return {"failed": True, "msg": NOT_ROOT}
             result = super()._execute_module(*args, **kwargs)
         return add_old_results(module, result)
 

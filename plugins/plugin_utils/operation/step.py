@@ -83,9 +83,8 @@ class OperationStep(PlaybookStep):
     REPORTS_NO_FINDINGS: ClassVar[bool] = True
     # The groups whose plays replace, restart or stop static pods. A second manifest on their hosts refuses the run.
     STATIC_POD_GROUPS: ClassVar[tuple[str, ...]] = ()
-    # Damaged keys refuse the run on the same hosts, or with RESTARTS_ANY_HOST on all. Elsewhere they are a warning.
+    # Damaged keys refuse the run on the same hosts. Elsewhere they are a warning.
     CHECKS_KEYS: ClassVar[bool] = True
-    RESTARTS_ANY_HOST: ClassVar[bool] = False
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         raise NotImplementedError
@@ -97,8 +96,7 @@ class OperationStep(PlaybookStep):
         touched = [name for group in self.STATIC_POD_GROUPS for name in plan.groups.get(group, ())]
         if copies := check_second_manifests(touched, task_vars.get("hostvars", {})):
             plan = replace(plan, findings=[*plan.findings, *copies])
-        restarted = set().union(*plan.groups.values()) if self.RESTARTS_ANY_HOST else touched
-        if self.CHECKS_KEYS and (keys := check_keys(task_vars, restarted)):
+        if self.CHECKS_KEYS and (keys := check_keys(task_vars, touched)):
             plan = replace(plan, findings=[*plan.findings, *keys])
         hosts = len(task_vars.get("ansible_play_hosts_all") or ())
         show_plan(self.messages, plan, hosts, reports_no_findings=self.REPORTS_NO_FINDINGS)

@@ -106,7 +106,6 @@ SPEC: dict[str, Any] = {
 
 class Step(OperationStep):
     SPEC = SPEC
-    RESTARTS_ANY_HOST = True
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         roles = {CONTROL_PLANE: "control_planes", WORKER: "workers", LOAD_BALANCER: "balancers"}

@@ -118,7 +118,6 @@ def operation_plan(plan: RenewalPlan, *, effects: bool) -> OperationPlan:
 
 class Step(OperationStep):
     SPEC = SPEC
-    RESTARTS_ANY_HOST = True
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         hostvars = task_vars["hostvars"]

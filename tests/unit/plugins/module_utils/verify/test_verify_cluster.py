@@ -273,6 +273,6 @@ def test_the_service_kubernetes_must_not_list_a_dead_address() -> None:
     made, _asked = checks(api)
     made.check_readyz = lambda name, url: ReadyzResponse(name, url, 0 if dead in url else 200, "")
     (row,) = [row.result() for row in made.run_checks(0) if row.status == "fail"]
-    assert (row["subject"], row["next_step"].endswith("rolling_restart -i INVENTORY -e nodes=cp2")) == (dead, True)
+    assert (row["subject"], "kube-apiserver.yaml on cp2" in row["next_step"]) == (dead, True)
     assert without_private_endpoints([row], [None]) == [row]
     assert without_private_endpoints([row], [{"addresses": [{"address": dead}]}]) == []
