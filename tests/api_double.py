@@ -34,7 +34,9 @@ def certificate(
     )
     if addresses:
         names = [x509.IPAddress(ipaddress.ip_address(address)) for address in addresses]
-        builder = builder.add_extension(x509.SubjectAlternativeName(names), critical=False)
+        builder = builder.add_extension(
+            x509.SubjectAlternativeName([x509.DNSName("kubernetes"), *names]), critical=False
+        )
     return builder.sign(signer, hashes.SHA256())
 
 

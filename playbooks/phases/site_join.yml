@@ -54,6 +54,18 @@
     kube_control_plane_kubeconfig: "{{ __kube_api_kubeconfig }}"
     kube_control_plane_api_urls: "{{ __cluster.api_urls }}"
   tasks:
+    # A host that fails only drops out of the run. An etcd of two members would lose its quorum with either one.
+    - name: Control planes | Stop if one of them has failed
+      quorum.kubeadm.step:
+        name: message
+        args:
+          what: No control plane joins, because {{ __failed | join(', ') }} failed, see above
+          next: ["Fix this, then ", {rerun: {}}]
+      vars:
+        __failed: "{{ ansible_play_hosts_all | difference(ansible_play_hosts) | sort }}"
+      when: __failed is truthy
+      run_once: true
+
     - name: Control planes | Create the credentials
       ansible.builtin.import_role:
         name: quorum.kubeadm.kube_control_plane

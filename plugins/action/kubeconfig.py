@@ -15,9 +15,10 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import same_ca
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.yaml_source import load_yaml
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load, load_yaml
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
 from ansible_collections.quorum.kubeadm.plugins.modules.kubeconfig import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.pasteable import PasteableAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain

@@ -39,8 +39,7 @@ attributes:
     membership:
       - quorum.kubeadm.api
 notes:
-  - Needs only Python's standard library, so it can be delegated to any node. PyYAML is needed only for kubeconfigs with
-    YAML syntax that the Kubernetes tools do not produce.
+  - Needs only Python's standard library, so it can be delegated to any node.
   - Proxies from the environment are not used.
   - In check mode the API server checks every change in a dry run and stores nothing.
   - Errors contain the endpoints, the problem at each of them, and what to do next, as text in RV(ignore:msg) and as

@@ -19,6 +19,15 @@ options:
     type: list
     elements: str
     default: []
+  containerd_root:
+    description: The directory to measure for V(/var/lib/containerd). By default, the one in containerd's configuration.
+    type: str
+    default: ""
+  resolv_confs:
+    description: Further files to read name servers from.
+    type: list
+    elements: str
+    default: []
   api_urls:
     description:
       - API servers whose C(/readyz) is requested, like V(https://10.0.0.1:6443), or with another path.

@@ -51,6 +51,10 @@ rotation:
   description: The state, for the step C(ca_rotation_plan) or the step C(ca_rotation_keys).
   returned: success
   type: dict
+shared_keys:
+  description: The fingerprints of the keys that all control planes share, and which of their files are damaged.
+  returned: success
+  type: dict
 second_manifests:
   description: The files that define the same static pod as another file, as in M(quorum.kubeadm.node_info).
   returned: success
@@ -67,6 +71,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.steps i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Wait
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.key_report import report_keys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import LOCK, still_busy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.second_manifests import report_second_manifests
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
@@ -96,7 +101,9 @@ def main() -> None:
     host = RotationHost(Host(), StaticPodHost(), module.params["roles"], module.params["timeout"])
     try:
         rotation = read(host, module.params["scope"], module.params["watch_minutes"])
-        module.exit_json(changed=False, rotation=rotation, **report_second_manifests(host.host))
+        module.exit_json(
+            changed=False, rotation=rotation, **report_second_manifests(host.host), **report_keys(host.host)
+        )
     except KubeadmError as exc:
         module.fail_json(**exc.result())
 

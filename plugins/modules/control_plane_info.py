@@ -41,6 +41,10 @@ control_plane:
   returned: success
   type: dict
   sample: {name: cp2, api: true, controller_manager: true, scheduler: true, etcd: true}
+shared_keys:
+  description: The fingerprints of the keys that all control planes share, and which of their files are damaged.
+  returned: success
+  type: dict
 silent:
   description: The error for each component that did not respond.
   returned: success
@@ -54,6 +58,8 @@ from typing import Any, Protocol
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.key_report import report_keys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, COMPONENTS, ETCD
 
@@ -90,7 +96,7 @@ def _expected_components(manifests: Mapping[str, str]) -> list[str]:
 
 def main() -> None:
     module = AnsibleModule(argument_spec={"name": {"type": "str", "required": True}}, supports_check_mode=True)
-    module.exit_json(changed=False, **check_components(module.params["name"], StaticPodHost()))
+    module.exit_json(changed=False, **check_components(module.params["name"], StaticPodHost()), **report_keys(Host()))
 
 
 if __name__ == "__main__":

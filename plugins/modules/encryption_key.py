@@ -104,6 +104,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.yaml_source import load_yaml
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption import host as encryption_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.config import (
     EncryptionConfig,
@@ -111,7 +112,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.config i
     parse,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load_yaml
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API

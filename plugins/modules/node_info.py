@@ -28,6 +28,7 @@ options:
       - Maps options of this module to the names of the variables that hold their values. An entry overrides the option
         of the same name.
       - Several names give one list with all their values. For suboptions, use a mapping with a name for each.
+      - V(NAME.KEY) is the text at that key of a mapping, or empty if either is missing.
       - With many hosts, this is faster on the controller than a template for each option.
     type: dict
 extends_documentation_fragment:

@@ -26,6 +26,7 @@ LATE = {
     "Hosts | Check for leftovers": OUTCOME,
     "Inputs | Require a way to reach the API servers": "no playbook runs it",
     "Nodes | Fail if a service runs with old settings": OUTCOME,
+    "Control planes | Stop if one of them has failed": OUTCOME,
     "site | require_seed | Stop if the first control plane has failed": OUTCOME,
     "Report | Fail if the result is not as expected": OUTCOME,
     "Role | Refuse to run outside the playbooks": "no playbook runs it",

@@ -229,9 +229,12 @@ def test_the_second_run_changes_and_restarts_nothing(site: QuickStartSite) -> No
 def test_reordering_or_omitting_hosts_never_starts_a_second_cluster(site: QuickStartSite) -> None:
     uid = cluster_uid(site)
     shortened = ("-e", "verify_probe_pods=false", "-e", "verify_timeout=5")
-    run = site.play("site.yml", "--check", *shortened, inventory=site.edit(reordered("cp3", "cp2"), without("cp1")))
+    inventory = site.edit(reordered("cp3", "cp2"), without("cp1"))
+    run = site.play("site.yml", "--check", *shortened, inventory=inventory)
     assert "starts the cluster" not in run.text, run.end()
     assert "joins as a control plane" not in run.text, run.end()
+    # The proxies would change, so that run has not verified the cluster.
+    run = site.play("playbooks/verify.yml", *shortened, inventory=inventory)
     extra = [row for row in run.verify["rows"] if row["status"] != "ok"]
     assert any("cp1" in row["found"] + row["subject"] for row in extra), extra
     assert cluster_uid(site) == uid

@@ -36,7 +36,7 @@ from tests.faults.adoption import (
     adoption_keepalived,
     adoption_kubespray,
 )
-from tests.faults.diagnosis import awkward, diagnosis, incidents
+from tests.faults.diagnosis import awkward, deliberate, diagnosis, incidents
 from tests.faults.etcd import etcd_truth, external_etcd, snapshot_flips
 from tests.faults.first_use import first_use, quick_start_campaign
 from tests.faults.install import colocated, conformance, ordinary, ordinary_cases, reset
@@ -289,6 +289,12 @@ def scored(settings: lab_settings.Settings, work: Path, args: argparse.Namespace
     yield from map(asdict, incidents.rows(site, args.points or (), reuse=kept(settings, args)))
 
 
+def differing(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
+    """Inject faults into a cluster whose machines differ on purpose."""
+    site = Site(settings, deliberate.MACHINES, work)
+    yield from map(asdict, deliberate.rows(site, args.points or (), reuse=kept(settings, args)))
+
+
 def cas_rotated(settings: lab_settings.Settings, work: Path, args: argparse.Namespace) -> Iterator[dict[str, Any]]:
     """Rotate the CAs and the service account key, roll that back, extend the CAs, and shut out a leaked admin.conf."""
     site = Site(replace(settings, cpus=settings.cpus or upgrades.CPUS), rotate_ca.MACHINES, work)
@@ -393,6 +399,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "own-kernel": on_own_kernels,
     "diagnosis": diagnosed,
     "incidents": scored,
+    "deliberate": differing,
     "awkward": in_parts(awkward.MACHINES, upgrades.CPUS, awkward.rows),
     "zones": on_lab(zones.MACHINES, zones.CPUS, lambda site: zones.ZoneCampaign(site).steps()),
     "ordinary": in_parts(

@@ -18,7 +18,7 @@ NAMES = {
     "module_utils/adoption": "adopt_balancer adopt_node",
     "module_utils/backup": "backup_config backup_coordination backup_manifest backup_plan",
     "module_utils/certificates": "certificate_inventory host_renewal_run renewal_timer_run",
-    "module_utils/common": "http_client memory_file pem proxies secret_text times urls x509 yaml_subset",
+    "module_utils/common": "http_client memory_file pem proxies secret_text times urls x509 yaml_source",
     "module_utils/defrag": "defrag_run",
     "module_utils/drills": "drill_failure",
     "module_utils/encryption": "encryption_host",

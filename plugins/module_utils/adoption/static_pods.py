@@ -16,13 +16,13 @@ from typing import Any
 from ..common.flag_values import REPEATED, render_flags
 from ..common.next_steps import NextStep, SetVariable, Shell
 from ..common.unchecked import mapping, rows
+from ..common.yaml_source import load_yaml
 from ..drift.manifests import FLAG_VARIABLES, VOLUME, flag_values, settings_of
 from ..encryption.kubeadm_edits import FLAG as ENCRYPTION_FLAG
 from ..errors import InputError
 from ..etcd.stacked_flags import TUNING, stacked_flags, tuning_inputs
 from ..host.kubeadm_files import COMPONENTS, MANIFESTS
 from ..host.second_manifests import SecondManifest
-from ..kube.kubeconfig import load_yaml
 from ..kubeadm import components, patches
 from ..kubeadm.config import WATCH_GRACE
 from ..kubeadm.mounted_files import flag_file

@@ -16,10 +16,9 @@ from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.unchecked import items, mapping
 from ..common.urls import split_endpoint
 from ..common.x509 import comparable_name
-from ..common.yaml_subset import UnsupportedYamlError
+from ..common.yaml_source import load_yaml
 from ..errors import InputError
 from ..host.kubernetes import yaml_scalar
-from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import cluster_dns
 from ..kubeadm.lifetimes import CA, LEAF, parse_duration
 from ..site.setting_documents import SECTIONS
@@ -96,7 +95,7 @@ KUBE_PROXY_DEFAULTS = {
 
 
 class DocumentError(InputError):
-    """A file or a ConfigMap is not YAML, or needs a parser that this host lacks."""
+    """A file or a ConfigMap is not YAML."""
 
 
 def document_of(text: Any, source: str = "a configuration file") -> Document:
@@ -104,14 +103,11 @@ def document_of(text: Any, source: str = "a configuration file") -> Document:
     try:
         return dict(mapping(load_yaml(str(text or ""))))
     except ValueError as exc:
-        # Only a host without PyYAML raises this kind.
-        needs_parser = isinstance(exc, UnsupportedYamlError)
-        step = "Install PyYAML for the host's Python (python3-yaml or python3-pyyaml)"
         raise DocumentError(
             "Cannot parse the node's configuration",
             where=source,
             found=str(exc),
-            next_step=step if needs_parser else "Correct its syntax",
+            next_step="Correct its syntax",
         ) from exc
 
 

@@ -25,6 +25,7 @@ from ..host.atomic_write import copy_file, make_folders, remove, sync_files, syn
 from ..host.damaged_files import read_damaged
 from ..host.host import Host
 from ..host.key_pairs import NewFile, finish_switch, replace_files
+from ..host.key_report import read_damaged_keys
 from ..host.processes import read_containers, static_pod_containers
 from ..host.second_manifests import read_second_manifests
 from ..host.stopped_pods import is_fenced
@@ -96,6 +97,7 @@ class RenewalHost:
             backups=tuple(self.backups()),
             is_rotating=self._host.exists(ROTATION_RECORD),
             second_manifests=read_second_manifests(Host()) if pods else (),
+            damaged_keys=tuple(read_damaged_keys(self._host)),
             is_fenced=bool(pods and pods.stopped) and is_fenced(Host()),
         )
 

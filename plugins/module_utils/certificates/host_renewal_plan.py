@@ -81,6 +81,7 @@ class RenewalFacts:
     is_rotating: bool = False  # rotate_ca has not finished
     is_fenced: bool = False  # another operation has stopped the pods, whatever the marker says
     second_manifests: tuple[SecondManifest, ...] = ()
+    damaged_keys: tuple[str, ...] = ()
 
     @property
     def must_stay_stopped(self) -> bool:
@@ -208,6 +209,13 @@ def _format_duration(duration: timedelta) -> str:
     return f"{duration.total_seconds() / 3600:.1f} hours"
 
 
+def _restart_refusals(facts: RenewalFacts) -> Iterator[str]:
+    """The renewal timer has no controller that could check these."""
+    yield from manifest_refusals(facts.second_manifests)
+    for path in facts.damaged_keys:
+        yield NextStep(f"{path} is damaged, so a restart would fail. For its repair, run ", Playbook("verify"))
+
+
 def plan_host_renewal(facts: RenewalFacts, request: RenewalRequest, roles: Sequence[str]) -> HostRenewalPlan:
     due = [
         DueCertificate(one.location, reason, missing_names(one, request))
@@ -223,7 +231,7 @@ def plan_host_renewal(facts: RenewalFacts, request: RenewalRequest, roles: Seque
         restarts.add(API)
     kubelet = _kubelet_action(facts, request, CONTROL_PLANE in roles)
     is_fenced = facts.must_stay_stopped
-    copies = facts.second_manifests if restarts and not is_fenced else ()
+    obstacles = _restart_refusals(facts) if restarts and not is_fenced else ()
     return HostRenewalPlan(
         renew=renew,
         copied=copied,
@@ -233,7 +241,7 @@ def plan_host_renewal(facts: RenewalFacts, request: RenewalRequest, roles: Seque
         kubelet=kubelet,
         backups=facts.backups,
         expired=tuple(one.location.name for one in facts.certificates if one.expires <= request.now),
-        refusals=tuple(dict.fromkeys([*_refusals(facts, request, renew, kubelet), *manifest_refusals(copies)])),
+        refusals=tuple(dict.fromkeys([*_refusals(facts, request, renew, kubelet), *obstacles])),
         is_fenced=is_fenced,
         is_fresh=not facts.certificates or (facts.marker == JOIN and CONTROL_PLANE in roles),
     )

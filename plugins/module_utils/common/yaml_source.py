@@ -3,13 +3,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Parse JSON, or YAML in any style, on hosts without PyYAML. Pure.
 
-This suits files that an operator may have edited. Every scalar stays a string, and knows its place in the source, so
-that an edit can leave the rest of the file alone. For numbers and booleans, use yaml_subset.
+`load_yaml` returns the values that Kubernetes reads. With `parse`, every scalar stays a string and knows its place in
+the source, so that an edit can leave the rest of the file alone.
 """
 
 from __future__ import annotations
 
+import json
 import re
+from contextlib import suppress
 from typing import Any, NoReturn
 
 _SPACE = re.compile(r"(?:[ \t\r\n\ufeff]+|#.*)*")
@@ -26,9 +28,17 @@ _PLAIN, _FLOW_PLAIN = (
 )
 _KEY = re.compile(rf"""(?:[&!]\S* +)*(?:{_QUOTED.pattern}|(?![\[{{"'&!|>]){_PLAIN.pattern})[ \t]*:(?![^ \t\r\n])""")
 _BREAKS = re.compile(r"[ \t\r]*\n[ \t\r\n]*")
-_BLOCK_HEADER = re.compile(r"([|>])([-+1-9]{0,2})[^\n]*")
+_BLOCK_HEADER = re.compile(r"([|>])([-+1-9]{0,2})(?:[ \t\r]+(?:#.*)?)?$", re.MULTILINE)
 _ESCAPE = re.compile(rf"\\(x..|u....|U........|\r?\n[ \t\r\n]*|.)|{_BREAKS.pattern}")
 _ESCAPED = dict(zip('0abt\tnvfre "/\\N_LP', '\0\a\b\t\t\n\v\f\r\x1b "/\\\x85\xa0\u2028\u2029'))
+_CONTROL = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f]")
+_INTEGER = re.compile(r"[-+]?(?:0x[0-9a-f]+|0b[01]+|0o[0-7]+|(0[0-7]*)|[1-9][0-9]{0,19})", re.IGNORECASE)
+_FLOAT = re.compile(r"[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]{1,2})?")
+_WORDS = {
+    spelling: value
+    for value, words in ((True, "true yes on"), (False, "false no off"), (None, "null ~"))
+    for spelling in f"{words} {words.title()} {words.upper()}".split()
+}
 
 
 class SourceScalar(str):
@@ -36,6 +46,32 @@ class SourceScalar(str):
     start = end = 0
     # In a block sequence, the position of its dash.
     dash: int | None = None
+    # Whether it may stand for a number, a boolean or null.
+    is_plain = False
+
+
+def load_yaml(text: str) -> Any:
+    """The first document. Raises ValueError."""
+    with suppress(ValueError, RecursionError):
+        return json.loads(text)
+    return _typed(parse(text))
+
+
+def _typed(node: Any) -> Any:
+    if isinstance(node, dict):
+        return {str(key): _typed(value) for key, value in node.items()}
+    if isinstance(node, list):
+        return [_typed(item) for item in node]
+    if node is None:
+        return None
+    return _resolve(str(node)) if node.is_plain else str(node)
+
+
+def _resolve(text: str) -> Any:
+    digits = text[:1] + text[1:].replace("_", "")
+    if integer := _INTEGER.fullmatch(digits):
+        return int(digits, 8 if integer[1] else 0)
+    return float(digits) if _FLOAT.fullmatch(digits) else _WORDS.get(text, text)
 
 
 def parse(text: str) -> Any:
@@ -84,6 +120,9 @@ class _Parser:
         self._anchors: dict[str, Any] = {}
 
     def document(self) -> Any:
+        if control := _CONTROL.search(self._text):
+            self._at = control.start()
+            self._fail()
         value = self._block_node(-1)
         if self._next_column() >= 0:
             self._fail()
@@ -117,10 +156,24 @@ class _Parser:
         self._take(_SPACE)
         return self._column(self._at) if self._at < len(self._text) else -1
 
-    def _scalar(self, value: str, start: int) -> SourceScalar:
+    def _scalar(self, value: str, start: int, *, is_plain: bool = False) -> SourceScalar:
         scalar = SourceScalar(value)
-        scalar.start, scalar.end = start, self._at
+        scalar.start, scalar.end, scalar.is_plain = start, self._at, is_plain
         return scalar
+
+    def _with_property(self, named: re.Match[str], node: Any) -> Any:
+        if isinstance(node, SourceScalar) and not named[1]:
+            node.is_plain = named[0] in ("!!int", "!!float", "!!bool", "!!null")
+        self._anchors[named[1]] = node
+        return node
+
+    def _starts_entry(self, column: int) -> bool:
+        """A tab does not indent, and a block collection cannot start on the line of its key."""
+        if self._next_column() != column:
+            return False
+        if self._text[self._at - column : self._at].strip(" -?:"):
+            self._fail()
+        return True
 
     def _block_node(self, indent: int, *, is_value: bool = False) -> Any:
         column = self._next_column()
@@ -132,15 +185,14 @@ class _Parser:
         if self._sees(_KEY) or self._sees(_QUESTION):
             return self._mapping(column)
         if named := self._take(_PROPERTY):
-            self._anchors[named[1]] = self._block_node(indent, is_value=is_value)
-            return self._anchors[named[1]]
+            return self._with_property(named, self._block_node(indent, is_value=is_value))
         if header := self._take(_BLOCK_HEADER):
             return self._block_scalar(header, indent)
         return self._inline_node(_PLAIN, indent)
 
     def _sequence(self, column: int) -> list[Any]:
         items = []
-        while self._next_column() == column and (dash := self._take(_DASH)):
+        while self._starts_entry(column) and (dash := self._take(_DASH)):
             items.append(self._block_node(column))
             if isinstance(items[-1], SourceScalar):
                 items[-1].dash = dash.start()
@@ -148,7 +200,9 @@ class _Parser:
 
     def _mapping(self, column: int) -> dict[str, Any]:
         entries = {}
-        while self._next_column() == column:
+        while self._starts_entry(column):
+            if not (self._sees(_KEY) or self._sees(_QUESTION)) or self._sees(_DASH):
+                self._fail()
             key = self._block_node(column) if self._take(_QUESTION) else self._inline_node(_PLAIN, column)
             if not self._take_mark(":"):
                 self._fail()
@@ -158,11 +212,11 @@ class _Parser:
     def _inline_node(self, plain: re.Pattern[str] = _FLOW_PLAIN, indent: int = -1) -> Any:
         self._take(_SPACE)
         if named := self._take(_PROPERTY):
-            self._anchors[named[1]] = self._inline_node(plain, indent)
-            return self._anchors[named[1]]
+            return self._with_property(named, self._inline_node(plain, indent))
         if alias := self._take(_ALIAS):
             value = self._anchors[alias[1]]
-            return self._scalar(value, alias.start()) if isinstance(value, SourceScalar) else value
+            is_scalar = isinstance(value, SourceScalar)
+            return self._scalar(value, alias.start(), is_plain=value.is_plain) if is_scalar else value
         if quoted := self._take(_QUOTED):
             return self._scalar(_unquote(quoted[0]), quoted.start())
         if self._take_mark("["):
@@ -182,16 +236,16 @@ class _Parser:
 
     def _plain_scalar(self, plain: re.Pattern[str], indent: int) -> SourceScalar | None:
         start = self._at
-        if self._text.startswith(("'", '"'), start):
-            self._fail()
         if not self._take(plain):
             return None
+        if self._text[start] in "'\"@`%*&|>,]}":
+            self._fail()
         while (breaks := self._sees(_BREAKS)) and self._column(breaks.end()) > indent:
             line = plain.match(self._text, breaks.end())
             if not line or line[0].startswith("#"):
                 break
             self._at = line.end()
-        return self._scalar(_BREAKS.sub(_fold, self._text[start : self._at]), start)
+        return self._scalar(_BREAKS.sub(_fold, self._text[start : self._at]), start, is_plain=True)
 
     def _block_scalar(self, header: re.Match[str], indent: int) -> SourceScalar:
         style, options = header.groups()

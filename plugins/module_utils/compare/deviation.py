@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..common.next_steps import OR, NextStep, Shell, read_step, step_entries
+from ..common.next_steps import read_step, step_entries
 from ..common.secret_flags import HIDDEN
 from ..common.secret_text import MASK
 
@@ -64,11 +64,6 @@ class RecentChange:
     text: str
     # In seconds, so that the clocks of the hosts do not matter.
     age: float
-
-
-def with_rollback(step: str, rollback: Shell) -> NextStep:
-    """For every step that removes something."""
-    return NextStep(step, OR, " If that does not help, undo it: ", rollback)
 
 
 def distinct_terms(current: Iterable[str], expected: Iterable[str]) -> tuple[str, ...]:

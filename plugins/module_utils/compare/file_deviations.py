@@ -15,13 +15,16 @@ from itertools import zip_longest
 from ..common.next_steps import CONTROLLER, Manual, NextStep, Playbook, Shell
 from ..common.paths import KUBELET_CONF, REPLACED, STATIC_PODS
 from ..common.report_rows import names
+from ..common.urls import https_url
 from ..drift import kubelet
 from ..drift.difference import Difference
 from ..host import config_catalog as catalog
 from ..host.config_catalog import ConfigFile
 from ..host.damage_advice import repair_step
 from ..host.kubeadm_files import COMPONENTS, KUBELET_CONFIG
+from ..site.running_settings import flags_of
 from ..verify.repairs import STATELESS, kill_container, restart_agent
+from ..verify.reversible import with_rollback
 from .deviation import (
     Deviation,
     describe_lines,
@@ -30,7 +33,6 @@ from .deviation import (
     quoted,
     sed_pattern,
     sed_replacement,
-    with_rollback,
 )
 from .host_files import FINGERPRINT
 from .peers import CONTROL_PLANE, WORKER, ComparedHost, peers_of
@@ -236,6 +238,21 @@ def _against_peers(host: ComparedHost, path: str, entry: ConfigFile, peers: list
         yield replace(deviation, terms=(*deviation.terms, *distinct_terms(added, missing)))
 
 
+def _unknown_server(
+    host: ComparedHost, hosts: Sequence[ComparedHost], path: str, entry: ConfigFile
+) -> Iterator[Deviation]:
+    """kubeadm points these components at their own API server. Peers cannot reveal a mistake that all of them have."""
+    port = flags_of(host.lines(f"{STATIC_PODS}/{catalog.API_SERVER}.yaml")).get("secure-port", "")
+    if not port.isdecimal():
+        return
+    own = [f"server: {https_url(address, int(port))}" for address in (host.address, "127.0.0.1", "localhost")]
+    known = [*own, *(line for peer in hosts for line in peer.lines(KUBELET_CONF))]
+    if wrong := [line for line in _only(host.lines(path), known) if line.startswith("server: ")]:
+        found = f"has {quoted(wrong)} instead of its own API server"
+        deviation = _deviation(host, path, entry, found, _line_step(host, path, entry, wrong[:1], own[:1]))
+        yield replace(deviation, terms=distinct_terms(wrong, own), is_drift=True)
+
+
 def _file_peers(host: ComparedHost, hosts: Sequence[ComparedHost], path: str, entry: ConfigFile) -> list[ComparedHost]:
     if path == KUBELET_CONF:
         # A control plane's kubelet uses its own API server.
@@ -257,6 +274,8 @@ def _compare_file(
     elif entry.is_drop_in:
         if file and not file["is_marked"]:
             yield _extra(host, path, entry, "was not written by a playbook")
+    elif entry.component in STATELESS and (servers := list(_unknown_server(host, hosts, path, entry))):
+        yield from servers
     elif peers := _file_peers(host, hosts, path, entry):
         yield from _against_peers(host, path, entry, peers)
 

@@ -21,6 +21,7 @@ from typing import Any
 from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.secret_flags import HIDDEN, shown_value
 from ..common.secret_text import hide_directives, hide_shapes
+from ..verify.reversible import kubectl, save_and_restore, with_rollback
 from .deviation import (
     Deviation,
     describe_lines,
@@ -28,7 +29,6 @@ from .deviation import (
     is_redacted,
     sed_pattern,
     sed_replacement,
-    with_rollback,
 )
 from .host_files import text_lines
 from .managed_fields import FieldPath, FieldWrite, Object, foreign_write, writes
@@ -48,21 +48,6 @@ _PUBLIC_VARIABLES = ("KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT")
 def title(obj: Object) -> str:
     metadata = obj["metadata"]
     return f"the {obj['kind']} {'/'.join(filter(None, (metadata.get('namespace'), metadata['name'])))}"
-
-
-def kubectl(obj: Object, verb: str, *arguments: str) -> str:
-    namespace = obj["metadata"].get("namespace")
-    scope = ["-n", namespace] if namespace else []
-    return shlex.join(["kubectl", *scope, *verb.split(), obj["kind"].lower(), obj["metadata"]["name"], *arguments])
-
-
-def save_and_restore(obj: Object, verb: str) -> tuple[str, str]:
-    """The commands that save an object in the current directory, and that put it back with this verb of kubectl."""
-    metadata = obj["metadata"]
-    file = shlex.quote(f"{obj['kind'].lower()}-{metadata['name']}-{metadata.get('resourceVersion', 'saved')}.yaml")
-    save = f"{kubectl(obj, 'get', '-o', 'yaml')} | grep -Ev '^  (resourceVersion|uid):' >{file}"
-    # The steps for several edits of one object share the first copy.
-    return f"{{ test -s {file} || {save}; }}", f"kubectl {verb} -f {file}"
 
 
 def compact(value: Any) -> str:

@@ -50,6 +50,10 @@ class ComparedHost:
     def is_node(self) -> bool:
         return any(role in _NODES for role in self.roles)
 
+    def lines(self, path: str) -> list[str]:
+        """Empty if the file is missing."""
+        return list(self.profile["files"].get(path, {}).get("lines", ()))
+
     def translated(self, text: str, peer: ComparedHost) -> str:
         """A peer's text as this host would have it."""
         own = {peer.name: self.name, peer.address: self.address}

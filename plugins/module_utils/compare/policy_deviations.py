@@ -16,9 +16,10 @@ from ..common.unchecked import mapping, rows
 from ..host import config_catalog as catalog
 from ..kube.client import FIELD_MANAGER
 from ..verify.repairs import kill_container, restart_agent
-from .deviation import Deviation, with_rollback
+from ..verify.reversible import kubectl, save_and_delete, with_rollback
+from .deviation import Deviation
 from .managed_fields import FieldWrite, Object, foreign_write, writes
-from .object_deviations import kubectl, save_and_restore, title
+from .object_deviations import title
 
 ADMISSION, RBAC = "/apis/admissionregistration.k8s.io/v1", "/apis/rbac.authorization.k8s.io/v1"
 # The collection of each kind, and the component that it affects.
@@ -53,10 +54,7 @@ def _policy_step(obj: Object, history: Sequence[FieldWrite]) -> NextStep:
     """An operator or a chart depends on its objects, so only one that a person has written may be deleted."""
     if tool := next((write.manager for write in history if not write.manager.startswith("kubectl")), ""):
         return NextStep(Manual(f"Repair or reconfigure the application that it belongs to. It is managed by {tool}"))
-    save, restore = save_and_restore(obj, "create")
-    delete = Shell(f"{save} && {kubectl(obj, 'delete')}", CONTROLLER)
-    step = NextStep("If you cannot correct it, save and delete it, which lifts its protection: ", delete)
-    return with_rollback(step, Shell(restore, CONTROLLER))
+    return NextStep("If you cannot correct it, save and delete it, which lifts its protection: ", save_and_delete(obj))
 
 
 def added_policy(obj: Object, now: datetime) -> Iterator[Deviation]:

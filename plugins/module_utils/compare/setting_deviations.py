@@ -16,8 +16,9 @@ from ..firewall.rules import network
 from ..host import config_catalog as catalog
 from ..verify.probe_network import LARGE_PACKETS
 from ..verify.repairs import restart_agent
+from ..verify.reversible import with_rollback
 from . import host_settings as kinds
-from .deviation import Deviation, describe_lines, distinct_terms, with_rollback
+from .deviation import Deviation, describe_lines, distinct_terms
 from .file_deviations import differing_lines
 from .peers import ComparedHost, peers_of
 

@@ -14,10 +14,10 @@ from typing import Any
 from ..common import polling
 from ..common.next_steps import CONTROLLER, NextStep, Playbook, Shell
 from ..common.unchecked import mapping
+from ..common.yaml_source import load_yaml
 from ..errors import KubeadmError
 from ..kube.client import KubeApi, node_path
 from ..kube.cluster_info import KUBEADM_CONFIG, cluster_configuration
-from ..kube.kubeconfig import load_yaml
 from ..kube.node import read_node
 from ..kube.spread import spread
 from .plan import (

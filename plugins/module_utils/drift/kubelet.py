@@ -13,10 +13,10 @@ from ..common.next_steps import NextStep, Shell
 from ..common.secret_flags import HIDDEN, shown_flag, shown_value
 from ..common.secret_names import SECRET_FIELDS
 from ..common.unchecked import mapping
+from ..common.yaml_source import load_yaml
 from ..host.delivered import RESOLVED_CONF
 from ..host.kubeadm_files import KUBELET_CONFIG, MANIFESTS
 from ..host.kubelet_files import KUBEADM_FLAGS
-from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import CRI_SOCKET
 from ..site.facts import NodeInfo
 from ..site.kubelet_edits import describe_edit, keep_edit

@@ -15,9 +15,9 @@ from ..certificates.unfinished_rotation import FINISH
 from ..common.secret_flags import HIDDEN, shown_value
 from ..common.unchecked import items, mapping, rows
 from ..common.version import known_version
+from ..common.yaml_source import load_yaml
 from ..host.kubeadm_files import COMPONENTS, MANIFESTS
 from ..host.kubelet_files import joined_flags
-from ..kube.kubeconfig import load_yaml
 from ..kubeadm.shutdown_delay import is_left_over
 from .difference import EDITED, PENDING, ROLLING_RESTART, SITE, STORED, Difference, origin_of, versus
 

@@ -3,8 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Read a node's static pod manifests and kubelet files, and what kubeadm would write in their place.
 
-The texts may contain secrets. The drift_info action compares them on the controller, where PyYAML can parse any manual
-edit, and returns only the differences.
+The texts may contain secrets. The drift_info action compares them on the controller, and returns only the differences.
 """
 
 from __future__ import annotations
@@ -13,6 +12,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from ..common.unchecked import mapping, rows
+from ..common.yaml_source import load_yaml
 from ..errors import KubeadmError
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS, KUBELET_CONFIG, MANIFESTS
@@ -20,7 +20,6 @@ from ..host.kubelet_files import KUBEADM_FLAGS, read_flags, read_receipt
 from ..host.kubernetes import manifest_image, parse_version, read_ca_rotation, read_versions
 from ..host.manifest_flags import flag
 from ..kube.client import KubeApi
-from ..kube.kubeconfig import load_yaml
 from ..kubeadm.component_files import directory
 from ..kubeadm.mounted_files import additional_pods
 from ..kubeadm.patches import with_stored

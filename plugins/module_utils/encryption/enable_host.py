@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from typing import Any, Protocol
 
 from ..common.next_steps import Manual, NextStep, Playbook
+from ..common.yaml_source import load_yaml
 from ..errors import RefusedError
 from ..host.atomic_write import make_folders, remove, write_file
 from ..host.host import Host
@@ -19,7 +20,6 @@ from ..host.kubeadm_files import ENCRYPTION_MARKER
 from ..host.manifest_flags import flag
 from ..host.processes import static_pod_pids
 from ..kube.cluster_info import KUBEADM_CONFIG
-from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from ..kubeadm.static_pods import API, StaticPodPlan, StaticPodRunner, plan_static_pods
 from .config import EncryptionConfig, new_configuration, parse

@@ -15,11 +15,11 @@ import os
 
 from ..common.next_steps import OR, NextStep, Playbook
 from ..common.times import format_stamp
+from ..common.yaml_source import load_yaml
 from ..errors import InputError, RefusedError
 from ..host.atomic_write import leftovers, make_folders, remove, sync_files, write_file
 from ..host.host import Host
 from ..host.processes import static_pod_containers
-from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from ..kubeadm.mounted_files import flag_file
 from ..kubeadm.static_pods import API

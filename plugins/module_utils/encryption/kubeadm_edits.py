@@ -16,7 +16,8 @@ from typing import Any
 from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.unchecked import mapping
 from ..errors import RefusedError
-from ..host.kubeadm_files import first_container, parse_document
+from ..host.kubeadm_files import parse_document
+from ..host.manifest import main_container, read_manifest
 from ..kubeadm.api_server import MANIFEST
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from .config import TAKE_OVER
@@ -43,7 +44,7 @@ def _insert(text: str, key: str, indent: int, position: int, item: Sequence[str]
     """Insert an item into a block list, or append a new list. `_require_only` catches any other layout."""
     margin = " " * indent
     lines = f"{margin}- " + f"\n{margin}  ".join(item) + "\n"
-    found = re.search(rf"^[ -]{{{indent}}}{key}:\n((?:{margin}[- ] .*\n| *(?:#.*)?\n)*)", text, re.MULTILINE)
+    found = re.search(rf"^[ -]{{{indent}}}{key}:(?: +#.*)?\n((?:{margin}[- ] .*\n| *(?:#.*)?\n)*)", text, re.MULTILINE)
     if not found:
         return f"{text}{margin}{key}:\n{lines}"
     starts = [found.start(1) + one.start() for one in re.finditer(rf"^{margin}- ", found.group(1), re.MULTILINE)]
@@ -94,9 +95,8 @@ def _is_ours(paths: Sequence[str], where: str) -> bool:
 def encrypting_manifest(text: str) -> str:
     """The API server's manifest with the flag and the volume. Unchanged if it has the flag."""
     pod = parse_document(text)
-    container = first_container(pod)
-    words = [str(word).partition("=") for word in (*(container.get("command") or ()), *(container.get("args") or ()))]
-    if _is_ours([value for name, _equals, value in words if name == f"--{FLAG}"], MANIFEST):
+    container = main_container(mapping(pod))
+    if _is_ours([flag.value for flag in read_manifest(text).named([FLAG])], MANIFEST):
         return text
     if not pod or not container.get("command") or VOLUME in _names(pod["spec"].get("volumes")):
         raise _layout_error(MANIFEST)

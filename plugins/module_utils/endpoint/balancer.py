@@ -19,7 +19,7 @@ _INSTANCE = re.compile(
     r"^vrrp_instance kube_api \{.*?interface (\S+).*?virtual_router_id (\d+).*?virtual_ipaddress \{\s+([^/\s]+)",
     re.MULTILINE | re.DOTALL,
 )
-_PORT = re.compile(r"^frontend kube_api\n\s+bind \S+:(\d+)", re.MULTILINE)
+_PORT = re.compile(r"^frontend kube_api(?:_vip)?\n\s+bind \S+:(\d+)", re.MULTILINE)
 _LOCAL_BINDS = re.compile(r"^frontend kube_api_local\n((?:\s+bind .*\n)+)", re.MULTILINE)
 ESTABLISHED, LISTENING = "01", "0A"
 SAMPLE_SECONDS = 0.5

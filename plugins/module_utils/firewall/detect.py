@@ -38,12 +38,16 @@ def find_firewalls(host: Host, units: Mapping[str, Unit] | None = None) -> Firew
 
 def _saved(host: Host, family: str, tables: list[tuple[str, str]]) -> str:
     """Dump the iptables filter table and remove it from `tables`, unless it is the user's table of the same name."""
-    if (family, "filter") not in tables:
+    # nft may be missing, and it does not list the tables of legacy iptables.
+    is_legacy = "filter" in (host.read_text(f"/proc/net/{family}_tables_names") or "")
+    is_unlisted = host.which(f"{family}tables-save") and (is_legacy or not host.which("nft"))
+    if (family, "filter") not in tables and not is_unlisted:
         return ""
     saved = host.run([f"{family}tables-save", "-t", "filter"])
     if saved.code or ":INPUT " not in saved.out:
         return ""
-    tables.remove((family, "filter"))
+    if (family, "filter") in tables:
+        tables.remove((family, "filter"))
     return saved.out
 
 

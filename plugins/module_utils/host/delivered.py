@@ -9,6 +9,7 @@ import fcntl
 import os
 import re
 import struct
+from collections.abc import Iterable
 from typing import Any
 
 from .host import Host
@@ -50,9 +51,10 @@ def lock_holder(host: Host) -> dict[str, Any] | None:
     return None
 
 
-def read_delivered(host: Host, *, resolved: bool) -> dict[str, Any]:
+def read_delivered(host: Host, resolv_confs: Iterable[str] = (), *, resolved: bool) -> dict[str, Any]:
     """resolved: whether systemd-resolved is running."""
-    texts = {path: host.read_text(path) for path in (RESOLV_CONF, RESOLVED_CONF, NETWORK_MANAGER_CONF)}
+    paths = (RESOLV_CONF, RESOLVED_CONF, NETWORK_MANAGER_CONF, *filter(os.path.isabs, resolv_confs))
+    texts = {path: host.read_text(path) for path in paths}
     flags = {path: KUBELET_ARGS.search(host.read_text(path) or "") for path in KUBELET_FILES}
     return {
         "resolv_conf": RESOLVED_CONF if resolved else RESOLV_CONF,

@@ -18,7 +18,7 @@ from typing import Any
 
 from ..common.http_client import Connection, answered, probe, ready_url
 from ..common.log_lines import last_errors
-from ..common.paths import HAPROXY_SOCKET, STATIC_PODS
+from ..common.paths import CONTAINERD_ROOT, HAPROXY_SOCKET, STATIC_PODS
 from ..common.units import EVICTION_GUARD_STATUS
 from ..errors import UnreachableError
 from ..load_balancer.haproxy_socket import AdminSocket
@@ -65,6 +65,7 @@ def read_health(host: Host, node: Mapping[str, Any]) -> dict[str, Any]:
     config = read_effective_config(host) or {}
     return {
         "disks": {path: read_disk(host, path) for path in DISKS if host.exists(actual_path(host, path))},
+        "containerd_root": actual_path(host, CONTAINERD_ROOT),
         "memory_available_mib": _available_memory(host),
         "conntrack": [int(read_sysctl(host, f"net.netfilter.nf_conntrack_{name}") or 0) for name in ("count", "max")],
         "kubelet_config": {name: config[name] for name in KUBELET_FIELDS if name in config},

@@ -8,12 +8,11 @@ No secret leaves the host: command lines are returned without the values of flag
 
 from __future__ import annotations
 
-import json
 from typing import Any
 
 from ..common import paths
-from ..common import yaml_subset as block_yaml
 from ..common.secret_names import SECRET_FIELDS, Secrecy, is_secret
+from ..common.yaml_source import load_yaml
 from .host import Host
 from .manifest import read_manifest
 
@@ -25,22 +24,14 @@ ENCRYPTION_MARKER = paths.ENCRYPTION_MARKER
 
 
 def parse_document(text: str | None) -> dict[str, Any] | None:
-    """Parse a mapping from JSON, or from YAML as Kubernetes components write it. None for anything else."""
+    """Parse a mapping from JSON or YAML. None for anything else."""
     if text is None:
         return None
     try:
-        value = json.loads(text) if text.lstrip().startswith("{") else block_yaml.loads(text)
+        value = load_yaml(text)
     except ValueError:
         return None
     return value if isinstance(value, dict) else None
-
-
-def first_container(pod: dict[str, Any] | None) -> dict[str, Any]:
-    """The pod's first container, or {} if there is none."""
-    spec = (pod or {}).get("spec")
-    containers = spec.get("containers") if isinstance(spec, dict) else None
-    first = containers[0] if isinstance(containers, list) and containers else None
-    return first if isinstance(first, dict) else {}
 
 
 def command_line(manifest: str) -> list[str] | None:

@@ -45,7 +45,7 @@ def parse_flags(words: Sequence[str]) -> Iterator[Flag]:
 class StaticPodManifest:
     # The namespace and the name, such as kube-system/etcd. "" if the text defines no pod.
     pod: str = ""
-    # These describe the container that has the pod's name, or else the first one.
+    # These describe the main container.
     image: str = ""
     words: tuple[SourceScalar, ...] = ()
     flags: tuple[Flag, ...] = ()
@@ -90,6 +90,12 @@ def _intact_lines(text: str) -> dict[str, Any]:
     return container
 
 
+def main_container(pod: Mapping[str, Any]) -> Any:
+    """The container that has the pod's name, or else the first one. {} if there is none."""
+    name, containers = mapping(pod.get("metadata")).get("name"), rows(mapping(pod.get("spec")).get("containers"))
+    return min(containers, key=lambda container: container.get("name") != name, default={})
+
+
 @lru_cache(maxsize=256)
 def read_manifest(text: str) -> StaticPodManifest:
     document: Mapping[str, Any] = {}
@@ -97,7 +103,7 @@ def read_manifest(text: str) -> StaticPodManifest:
         document = mapping(parse(text))
     metadata, spec = mapping(document.get("metadata")), mapping(document.get("spec"))
     name, containers = _text(metadata.get("name")), rows(spec.get("containers"))
-    main = min(containers, key=lambda container: container.get("name") != name) if containers else _intact_lines(text)
+    main = main_container(document) if containers else _intact_lines(text)
     words = tuple(
         word for key in ("command", "args") for word in items(main.get(key)) if isinstance(word, SourceScalar)
     )

@@ -10,10 +10,10 @@ from datetime import datetime
 from typing import Any
 
 from ..common.times import format_time
+from ..common.yaml_source import load_yaml
 from ..errors import InputError
 from . import bootstrap_tokens as tokens
 from .drain_plan import CORDON_ANNOTATION, Pod
-from .kubeconfig import load_yaml
 from .node import EXCLUSION_ANNOTATION, read_node
 
 Object = Mapping[str, Any]

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import base64
 import binascii
-import json
 import os
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
@@ -15,7 +14,7 @@ from typing import Any
 
 from ..common.next_steps import NextStep, SetVariable
 from ..common.user_text import clean
-from ..common.yaml_subset import UnsupportedYamlError, loads
+from ..common.yaml_source import load_yaml
 from ..errors import InputError
 
 # Reads a file that a kubeconfig refers to.
@@ -90,39 +89,13 @@ def parse(text: str, source: str, read: Read) -> KubeConfig:
     )
 
 
-def load_yaml(text: str) -> Any:
-    """Parse JSON or YAML, or raise ValueError. PyYAML is needed only for syntax that Kubernetes tools never write."""
-    if text.lstrip().startswith("{"):
-        return json.loads(text)
-    try:
-        return loads(text)
-    except UnsupportedYamlError as exc:
-        return _with_pyyaml(text, exc)
-
-
-def _with_pyyaml(text: str, reason: UnsupportedYamlError) -> Any:
-    try:
-        import yaml  # noqa: PLC0415 - it may be missing, and is rarely needed
-    except ImportError:
-        raise reason from None
-    try:
-        return yaml.safe_load(text)
-    except yaml.YAMLError as exc:
-        # PyYAML's message would quote the line, which may contain a private key.
-        mark = getattr(exc, "problem_mark", None)
-        place = f"line {mark.line + 1}" if mark else "unknown line"
-        raise ValueError(f"{place}: not YAML") from None
-
-
 def _tree(text: str, source: str) -> Any:
     try:
         return load_yaml(text)
     except ValueError as exc:
-        # The JSON error would contain the whole document.
-        found = "not JSON" if isinstance(exc, json.JSONDecodeError) else str(exc)
-        hint = "Copy /etc/kubernetes/admin.conf from a control plane, or install PyYAML on the host where this runs"
+        hint = "Copy /etc/kubernetes/admin.conf from a control plane"
         raise InputError(
-            "The kubeconfig is neither valid JSON nor YAML", where=source, found=found, next_step=hint
+            "The kubeconfig is neither valid JSON nor YAML", where=source, found=str(exc), next_step=hint
         ) from None
 
 

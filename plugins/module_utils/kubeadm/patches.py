@@ -20,13 +20,13 @@ from ..common.flag_values import invalid
 from ..common.next_steps import SetVariable
 from ..common.secret_flags import HIDDEN
 from ..common.unchecked import items, mapping, rows
+from ..common.yaml_source import load_yaml
 from ..errors import InputError
 from ..host.atomic_write import make_folders, remove, write_file
 from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS
 from ..host.kubelet_files import joined_flags
 from ..host.kubernetes import PATCHES
-from ..kube.kubeconfig import load_yaml
 
 Document = dict[str, Any]
 VARIABLE = "kube_control_plane_patches"

@@ -14,7 +14,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from ..common.paths import PACKAGE_RECORD
+from ..common.paths import CONTAINERD_ROOT, PACKAGE_RECORD
 from ..common.units import EVICTION_GUARD
 from ..firewall import detect as firewall
 from ..host import facts, network_probes
@@ -66,15 +66,18 @@ def collect(host: Host, params: dict[str, Any], readers: OptionalReaders) -> dic
     if params.get("settled") not in valid_receipts:
         host_queries.query_network(background, params, network)
     units = read_units(host, [*UNITS, *firewall.UNITS, "systemd-resolved"])
+    moved = {CONTAINERD_ROOT: params["containerd_root"]} if params["containerd_root"].startswith("/") else {}
     node = {
         **facts.read_identity(host),
         **facts.read_hardware(host),
         **facts.read_prerequisites(host),
         **network,
         "python": platform.python_version(),
-        "delivered": read_delivered(host, resolved=units["systemd-resolved.service"].is_running),
+        "delivered": read_delivered(
+            host, params["resolv_confs"], resolved=units["systemd-resolved.service"].is_running
+        ),
         "os": facts.read_os(host),
-        "disks": {path: facts.read_disk(host, path) for path in params["disk_paths"]},
+        "disks": {path: facts.read_disk(host, moved.get(path, path)) for path in params["disk_paths"]},
         "listening": host_net.read_listening(host, params["watch_ports"]),
         "packages": package_facts(host, params["packages"]),
         "kernel": read_kernel(host, params["kernel_modules"]),

@@ -10,6 +10,8 @@ from typing import Any
 COMMON_OPTIONS: dict[str, Any] = {
     "packages": {"type": "list", "elements": "str", "default": []},
     "disk_paths": {"type": "list", "elements": "str", "default": []},
+    "containerd_root": {"type": "str", "default": ""},
+    "resolv_confs": {"type": "list", "elements": "str", "default": []},
     "api_urls": {"type": "list", "elements": "str", "default": []},
     "replaced": {"type": "str", "default": ""},
     "kernel_modules": {"type": "list", "elements": "str", "default": []},

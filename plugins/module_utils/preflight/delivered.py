@@ -57,6 +57,17 @@ def name_servers(context: PreflightContext) -> Iterator[Finding]:
         yield Finding(host.name, "resolver", context.severity(host.name), found, step)
 
 
+def resolver_file(context: PreflightContext) -> Iterator[Finding]:
+    """This is also fatal for a running node, whose kubelet would get the setting at its next restart."""
+    for host, _node, delivered in _delivered(context.kubernetes_hosts()):
+        path = context.kubelet_config(host.name)["resolvConf"]
+        if path and delivered.resolv_conf and path not in (*delivered.nameservers, *host.user_files):
+            step = SetVariable("kubelet_config", host=host.name).saying(
+                "Set resolvConf in kubelet_config, only for hosts that have the file, or add it to kube_host_files"
+            )
+            yield fatal(host.name, "resolver", f"its resolvConf, {path}, does not exist, so no pod could start", step)
+
+
 def package_manager(context: PreflightContext) -> Iterator[Finding]:
     """Explain why the run will appear to hang. Installing from a bundle does not use the package manager."""
     if context.inputs.source.kind == "bundle":
@@ -99,4 +110,4 @@ def kubelet_flags(context: PreflightContext) -> Iterator[Finding]:
             )
 
 
-CHECKS: tuple[Check, ...] = (name_servers, package_manager, ca_certificates, kubelet_flags)
+CHECKS: tuple[Check, ...] = (name_servers, resolver_file, package_manager, ca_certificates, kubelet_flags)

@@ -308,8 +308,10 @@ def _controller(context: PreflightContext, firewalls: Iterable[_Firewall]) -> It
         if verdict.closed:
             text = f"its firewall blocks this controller ({address}) from reaching the API on port {port}"
             step = allow_step(verdict)
-            if found.host.firewall.mode == MANAGE and not verdict.overruled:
-                step = SetVariable("kube_host_firewall_clients").saying(f"Add {address} to kube_host_firewall_clients")
+            if all(chain.lasting for chain in found.chains) and not verdict.overruled:
+                add = SetVariable("kube_host_firewall_clients").saying(f"Add {address} to kube_host_firewall_clients")
+                manage = NextStep(step, OR, " Or: ", SetVariable("kube_host_firewall", "manage"), ". ", add)
+                step = add if found.host.firewall.mode == MANAGE else manage
             yield warning(found.host.name, "firewall", text, step)
 
 

@@ -107,6 +107,9 @@ def modules_step(host: str, node: NodeInfo) -> str:
         command = "dnf install --assumeyes kernel-modules-$(uname -r) kernel-modules-extra-$(uname -r)"
     elif node.os_base.line == UBUNTU and node.os_base.version <= LAST_UBUNTU_WITH_EXTRA_MODULES:
         command = "apt-get install --yes linux-modules-extra-$(uname -r)"
+        if flavor := re.fullmatch(r"[\d.]+-\d+-(generic|raspi|aws|azure|gcp)", node.kernel.release):
+            # The metapackage brings the modules of later kernels. The generic kernel's image package depends on them.
+            command += " linux-image-generic" if flavor[1] == "generic" else f" linux-modules-extra-{flavor[1]}"
     else:
         return f"Install the kernel's extra modules package, or {other}"
     return NextStep("Run on the host: ", Shell(command, host), "; ", THEN_RERUN, OR, f". Or {other}")

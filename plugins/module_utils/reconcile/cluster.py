@@ -15,20 +15,21 @@ from ..ca_rotation.record import SERVICE_ACCOUNT
 from ..ca_rotation.slots import ADMIN_CONF, AUTHORITIES
 from ..ca_rotation.steps import RotationHost
 from ..ca_rotation.tokens import key_id
-from ..common import paths, pem, yaml_subset
+from ..common import paths, pem, yaml_writer
 from ..common.next_steps import Manual, NextStep, Playbook
 from ..common.report_rows import names
 from ..common.unchecked import mapping
 from ..common.version import image_version
 from ..common.x509 import names_of
+from ..common.yaml_source import load_yaml
 from ..core_addons.plan import CONFIG_MAPS, KUBE_PROXY, WORKLOADS
 from ..endpoint.cluster import ClusterEndpoint
 from ..errors import KubeadmError
 from ..host.host import Host
-from ..host.kubeadm_files import KUBELET_CONFIG, first_container, parse_document
+from ..host.kubeadm_files import KUBELET_CONFIG, parse_document
 from ..host.kubeconfig_text import first_field, server_of
+from ..host.manifest import main_container
 from ..kube.client import KubeApi
-from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import API_VERSION, ENCRYPTION_CONFIG
 from ..kubeadm.run import find_document
 from ..kubeadm.static_pod_host import StaticPodHost
@@ -94,7 +95,7 @@ class Reconciler:
             return {}
 
     def _store(self, name: str, key: str, document: Document) -> None:
-        path, data = f"{CONFIG_MAPS}/{name}", {key: yaml_subset.dumps(document)}
+        path, data = f"{CONFIG_MAPS}/{name}", {key: yaml_writer.dumps(document)}
         if self.api.find(path):
             self.api.patch(path, {"data": data})
         else:
@@ -159,7 +160,7 @@ class Reconciler:
     def _old_addons(self) -> Iterator[NextStep]:
         version = image_version(RunningControlPlane(read_manifests(self.host)).image(API))
         template = mapping(mapping(self.api.find(WORKLOADS[KUBE_PROXY])).get("spec")).get("template")
-        proxy = image_version(str(first_container(template).get("image") or ""))
+        proxy = image_version(str(main_container(mapping(template)).get("image") or ""))
         if version and proxy and proxy < version:
             found = f"kube-proxy runs {proxy}, but the hosts keep Kubernetes {version}. Upgrade it and CoreDNS: "
             yield NextStep(found, Playbook("upgrade", kube_version=str(version)))

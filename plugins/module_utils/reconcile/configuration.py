@@ -19,11 +19,11 @@ from ..common.unchecked import items, mapping, rows
 from ..common.version import image_version
 from ..common.x509 import comparable_name
 from ..host.delivered import RESOLVED_CONF
-from ..host.kubeadm_files import command_line, first_container, parse_document
-from ..host.manifest import read_manifest
+from ..host.kubeadm_files import command_line, parse_document
+from ..host.manifest import main_container, read_manifest
 from ..kubeadm.components import FILES_VOLUME, OWNED_VOLUMES
-from ..site.running_settings import ETCD, extra_args
-from ..site.setting_documents import API, SECTIONS, flags_of
+from ..site.running_settings import ETCD, extra_args, flags_of
+from ..site.setting_documents import API, SECTIONS
 from ..site.stored_settings import differing_flags, flags_to_store, is_etcd_outdated
 
 Document = dict[str, Any]
@@ -94,7 +94,7 @@ def _volumes(manifest: str | None) -> Iterator[Document]:
     pod = parse_document(manifest)
     volumes = rows(mapping(mapping(pod).get("spec")).get("volumes"))
     sources = {volume.get("name"): mapping(volume.get("hostPath")) for volume in volumes}
-    for mount in rows(first_container(pod).get("volumeMounts")):
+    for mount in rows(main_container(mapping(pod)).get("volumeMounts")):
         if source := sources.get(mount.get("name")):
             volume = {"name": mount["name"], "hostPath": source.get("path"), "mountPath": mount.get("mountPath")}
             optional = {"pathType": source.get("type"), "readOnly": mount.get("readOnly")}

@@ -16,17 +16,16 @@ from ..common.next_steps import OR, OWN_NAME, NextStep, Playbook, Shell
 from ..errors import ApiError, InputError, RefusedError, UnreachableError
 from ..etcd.health import Sample
 from ..etcd.quorum import Member
+from ..host.etcd_manifest import joined_with
 from ..host.host import Host
+from ..host.manifest_flags import flag
 from ..host.software_origin import foreign_reason
 from . import owned
 from .facts import ResetFacts
 
 MANIFEST = f"{owned.MANIFESTS}/etcd.yaml"
 LOCAL = "https://127.0.0.1:2379"
-INITIAL = re.compile(r"--initial-cluster=(\S+)")
-ADVERTISED = re.compile(
-    r"--initial-advertise-peer-urls=(\S+)|^ETCD_INITIAL_ADVERTISE_PEER_URLS=\"?([^\"\s]+)", re.MULTILINE
-)
+ADVERTISED = re.compile(r"^ETCD_INITIAL_ADVERTISE_PEER_URLS=\"?([^\"\s]+)", re.MULTILINE)
 
 # Reads the cluster's state from these endpoints.
 Observe = Callable[[Sequence[str]], Sample]
@@ -110,9 +109,11 @@ class EtcdUrls:
 
 def read_etcd_urls(host: Host, endpoints: Sequence[str]) -> EtcdUrls:
     """Read the URLs from the member's startup options."""
-    text = "\n".join(host.read_text(path) or "" for path in (MANIFEST, "/etc/etcd/etcd.env"))
-    advertised = [url for found in ADVERTISED.findall(text) for one in found for url in one.split(",") if url]
-    listed = [pair.partition("=")[2] for found in INITIAL.findall(text) for pair in found.split(",")]
+    manifest, environment = (host.read_text(path) or "" for path in (MANIFEST, "/etc/etcd/etcd.env"))
+    url_lists = [flag(manifest, "initial-advertise-peer-urls"), *ADVERTISED.findall(environment)]
+    advertised = [url for urls in url_lists for url in urls.split(",") if url]
+    members = joined_with(manifest) or flag(manifest, "initial-cluster")
+    listed = [pair.partition("=")[2] for pair in members.split(",") if pair]
     others = [re.sub(r":2380$", ":2379", url) for url in listed]
     return EtcdUrls(tuple(advertised), tuple(dict.fromkeys((LOCAL, *others, *endpoints))))
 

@@ -26,6 +26,8 @@ SERVED = {
     "haproxy": (owned.UNIT_FILES[owned.HAPROXY], re.compile(r"^\s*((?:frontend|listen)\s+\S+)", re.MULTILINE)),
     "keepalived": (owned.UNIT_FILES[owned.KEEPALIVED], re.compile(r"^\s*(vrrp_instance\s+[^\s{]+)", re.MULTILINE)),
 }
+# Until 0.5.0 it had the name of the backend, which HAProxy 3.3 rejects.
+VIP_FRONTEND = re.compile(r"^frontend kube_api(?:_vip)?$", re.MULTILINE)
 LOCAL_FRONTEND = re.compile(r"^frontend kube_api_local\n\s+bind \S+:(\d+)$", re.MULTILINE)
 BACKEND = re.compile(r"^\s+server (\S+) (\S+) track ", re.MULTILINE)
 
@@ -56,7 +58,7 @@ def read_haproxy(host: Host) -> dict[str, Any] | None:
     local = LOCAL_FRONTEND.search(text)
     return {
         "local_port": int(local[1]) if local else 0,
-        "serves_vip": "\nfrontend kube_api\n" in text,
+        "serves_vip": bool(VIP_FRONTEND.search(text)),
         "backends": dict(BACKEND.findall(text)),
         "ca_pem": pem.only_certificates(host.read_text(HAPROXY_CA_FILE)),
     }

@@ -41,6 +41,7 @@ UNIT_FILES = {
 }
 PROXY_FILE = "/etc/default/quorum-kubeadm-proxy"
 RUNTIME_FILES = (
+    f"{UNIT_FILES[CONTAINERD]}.d/20-quorum-kubeadm-mounts.conf",
     UNIT_FILES[CONTAINERD],
     "/etc/containerd/conf.d/00-quorum-kubeadm.toml",
     "/etc/containerd/config.toml",
@@ -156,6 +157,7 @@ REMOVED_IF_EMPTY = (
     "/usr/local/lib/quorum-kubeadm",
     "/etc/systemd/logind.conf.d",
     "/etc/systemd/system/kubelet.service.d",
+    "/etc/systemd/system/containerd.service.d",
     "/etc/systemd/system/etcd.service.d",
     "/etc/systemd/system/haproxy.service.d",
     "/etc/systemd/system/nftables.service.d",

@@ -29,16 +29,17 @@ from ..common import pem
 from ..common.background import in_background
 from ..common.paths import LEAK_RECORD
 from ..common.x509 import expiry_of
+from ..common.yaml_source import load_yaml
 from ..errors import KubeadmError
 from ..etcd.client import EtcdApi
 from ..etcd.service import accepts_connections
 from ..host.file_cache import json_object
 from ..host.file_specs import check_path
 from ..host.host import Host
+from ..host.key_report import report_keys
 from ..host.operations import read_unfinished
 from ..host.second_manifests import report_second_manifests
 from ..host.stopped_pods import RESTART, read_stopped_pods
-from ..kube.kubeconfig import load_yaml
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from ..kubeadm.mounted_files import flag_file
 from ..kubeadm.static_pod_host import StaticPodHost
@@ -175,6 +176,7 @@ def examine_host(io: RestoreIo, params: Mapping[str, Any]) -> dict[str, Any]:
         "answering": answering.result(),
         "pods": pods.facts(),
         **report_second_manifests(Host()),
+        **report_keys(Host()),
         "restart_interrupted": read_stopped_pods(Host(), read_unfinished(Host())).cause == RESTART,
         "encryption": asdict(read_host_keys({**pods.saved_manifests, **pods.manifests}.get(API, ""))),
         "revision": member_revision(io.data),

@@ -17,9 +17,9 @@ from typing import Any, Protocol
 from ..common import pem
 from ..common.next_steps import OR, OWN_NAME, Manual, NextStep, Playbook, Shell
 from ..common.x509 import same_ca
+from ..common.yaml_source import load_yaml
 from ..encryption.config import parse
 from ..errors import InputError, RefusedError
-from ..kube.kubeconfig import load_yaml
 from ..kubeadm.host_files import HostFile
 from ..kubeadm.mounted_files import PER_HOST
 from ..kubeadm.patches import KEPT_FILE

@@ -17,7 +17,7 @@ from typing import Any
 from ..common.findings import FATAL, WARNING
 from ..common.next_steps import OR, NextStep, SetVariable, UnsetVariable
 from ..common.unchecked import items, mapping, rows
-from ..kube.kubeconfig import load_yaml
+from ..common.yaml_source import load_yaml
 from ..kubeadm import components
 from ..kubeadm.component_files import ROOT, WITH_FILES, directory
 from ..kubeadm.tolerations import FLAGS as TOLERATION_FLAGS

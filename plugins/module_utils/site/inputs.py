@@ -69,6 +69,8 @@ class HostInputs:
     kubelet_config: Mapping[str, Any] = field(default_factory=dict)
     # None if the inventory has no value for this host.
     ignored_checks: Sequence[str] | None = None
+    # The paths in kube_host_files.
+    user_files: Sequence[str] = ()
 
     @property
     def is_kubernetes(self) -> bool:
@@ -289,6 +291,7 @@ def _host(name: str, raw: Mapping[str, Any], findings: list[Finding]) -> HostInp
         inputs=str(raw.get("inputs") or ""),
         firewall=parse_firewall_settings(raw.get("firewall") or {}),
         swap=parsed["kube_host_swap"],
+        user_files=tuple(raw.get("user_files") or ()),
         kubelet_config=node_config(raw.get("kubelet_config"), raw.get("kubelet_extra_args")),
         ignored_checks=parsed["kube_ignore_preflight_errors"],
     )

@@ -14,14 +14,15 @@ from typing import Any
 
 from ..common.urls import https_url
 from ..common.x509 import names_of
+from ..common.yaml_source import load_yaml
 from ..errors import KubeadmError
 from ..host.host import Host
 from ..host.kubeadm_files import ENCRYPTION_MARKER, read_kubelet_config, read_static_pods
 from ..host.kubernetes import yaml_scalar
+from ..host.manifest import parse_flags
 from ..host.network_probes import API_TIMEOUT, BackgroundProbes
 from ..kube.client import KubeApi, open_api
-from ..kube.kubeconfig import load_yaml
-from .setting_documents import API, flags_of, without_secrets
+from .setting_documents import API, without_secrets
 
 ADMIN = "/etc/kubernetes/admin.conf"
 API_CERTIFICATE = "/etc/kubernetes/pki/apiserver.crt"
@@ -69,7 +70,7 @@ def read_running(host: Host, background: BackgroundProbes) -> dict[str, Any] | N
     pods = read_static_pods(host)
     if API not in pods:
         return None
-    flags = flags_of(pods[API]["args"])
+    flags = {flag.name: flag.value for flag in parse_flags(pods[API]["args"] or ())}
     url = https_url(flags.get("advertise-address") or "127.0.0.1", int(flags.get("secure-port") or 6443))
     background.start(PROBE, partial(_ask, url), None, 2 * API_TIMEOUT)
     return {

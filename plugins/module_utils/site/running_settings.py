@@ -5,13 +5,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
 from ..common.flag_values import by_name
 from ..common.unchecked import items, mapping, number, rows
-from .setting_documents import API, SECTIONS, Document, flags_of
+from ..host.manifest import parse_flags
+from .setting_documents import API, SECTIONS, Document
 
 ETCD = "etcd"
 
@@ -182,3 +183,8 @@ def parse_settings(node: Document) -> ControlPlaneSettings | None:
     """node: `node` of node_info. None if there are no desired settings, as on workers."""
     desired = mapping(node.get("desired"))
     return ControlPlaneSettings(_parse_running(node), _parse_desired(desired)) if desired else None
+
+
+def flags_of(words: Iterable[str] | None) -> dict[str, str]:
+    """The flags of a command line, without their dashes. Secret flags lose their value."""
+    return by_name([(flag.name, flag.value) for flag in parse_flags(list(words or ()))])

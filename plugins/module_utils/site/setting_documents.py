@@ -1,27 +1,20 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read command lines and kubeadm's documents on a control plane, without their secrets. Pure."""
+"""Read kubeadm's documents on a control plane, without their secrets. Pure."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from typing import Any
 
-from ..common.flag_values import by_name
 from ..common.secret_names import SECRET_FIELDS, Secrecy, is_secret
 from ..common.unchecked import mapping
-from ..host.manifest import parse_flags
 
 API, MANAGER, SCHEDULER = "kube-apiserver", "kube-controller-manager", "kube-scheduler"
 # The part of a ClusterConfiguration that has the component's flags.
 SECTIONS = {API: "apiServer", MANAGER: "controllerManager", SCHEDULER: "scheduler"}
 Document = Mapping[str, Any]
-
-
-def flags_of(words: Iterable[str] | None) -> dict[str, str]:
-    """The flags of a command line, without their dashes. Secret flags lose their value."""
-    return by_name([(flag.name, flag.value) for flag in parse_flags(list(words or ()))])
 
 
 def without_secrets(document: Document) -> dict[str, Any]:

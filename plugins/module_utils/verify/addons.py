@@ -11,7 +11,7 @@ from urllib.parse import quote
 
 from ..addons.field_owners import is_scaled_to_zero
 from ..addons.names import KINDS, LABEL, RECORD_LABEL, RECORDS, VARIABLE
-from ..common.next_steps import CONTROLLER, OR, NextStep, Shell
+from ..common.next_steps import CONTROLLER, OR, NextStep, Playbook, Shell
 from ..common.report_rows import Row
 from ..kube.pod_templates import label_selector
 from .checks import PATIENCE_SECONDS, SITE
@@ -110,5 +110,8 @@ def _unwanted(name: str, deployments: Sequence[Object]) -> Row:
         OR,
         ", or remove it: ",
         Shell(f"kubectl delete {kinds} --all-namespaces -l {LABEL}={name}", CONTROLLER),
+        OR,
+        " To undo that, add it back and run ",
+        Playbook("site"),
     )
     return Row(CHECK, name, "warn", NOT_LISTED, step)

@@ -225,7 +225,8 @@ def service_row(source: LogSource, node: Mapping[str, Any], state: str, *, has_j
     # The errors of a service that was stopped are not why it is down.
     log = () if state == "inactive" else read_log(node, unit)
     row = Row("services", name, "fail", f"{unit} is {state}", evidence=log)
-    if known := repair_for(log[-1:], source):
+    root = (node.get("health") or {}).get("containerd_root", source.containerd_root)
+    if known := repair_for(log[-1:], replace(source, containerd_root=root)):
         return replace(row, next_step=known)
     if state == "not installed" or (unit in NODE_UNITS and _is_fresh(node)):
         step = NextStep("If the machine is new, run ", SITE, OR, ". If it was reinstalled, ", replace_or_remove(name))

@@ -10,13 +10,15 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from ..common.log_lines import shortened
-from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Shell
+from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, Shell
 from ..common.report_rows import Row, names
 from ..common.times import try_parse_time
 from ..host.component_health import LOG_PATTERN
+from ..kube.client import FIELD_MANAGER
 from ..kube.node import condition
 from ..kube.node_heartbeat import lease_age
 from .checks import PATIENCE_SECONDS
+from .reversible import save_and_delete
 
 Object = Mapping[str, Any]
 # The check, and what stops without a leader, by component.
@@ -79,11 +81,13 @@ def check_aggregated_apis(api_services: Sequence[Object]) -> list[Row]:
 
 def _unavailable(api: Object) -> Row:
     name, service, available = api["metadata"]["name"], api["spec"]["service"], condition(api, "Available")
-    delete = Shell(f"kubectl delete apiservice {name}", CONTROLLER)
+    delete = save_and_delete({**api, "kind": "APIService"})
     repair = Manual(f"Repair the pods of the Service {service['namespace']}/{service['name']}")
     step = NextStep(repair, OR, ". If its application was uninstalled: ", delete)
-    if available.get("reason") == "ServiceNotFound":
-        step = NextStep("Its Service is gone. Delete it too: ", delete, OR, ", or install its application again")
+    if any(entry.get("manager") == FIELD_MANAGER for entry in api["metadata"].get("managedFields") or ()):
+        step = NextStep(repair, OR, ". If a part of its add-on was deleted, run ", Playbook("site"))
+    elif available.get("reason") == "ServiceNotFound":
+        step = NextStep("Its Service is gone. Unless you install its application again, save and delete it: ", delete)
     found = f"is unavailable ({available.get('reason')}), so no namespace can be deleted"
     evidence = (shortened(available["message"]),) if available.get("message") else ()
     return Row("aggregated apis", name, "fail", found, step, PATIENCE_SECONDS, evidence)

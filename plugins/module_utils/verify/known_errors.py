@@ -11,6 +11,7 @@ describes.
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 
@@ -24,7 +25,6 @@ ETCD, RUNTIME, KUBELET = ("etcd",), ("containerd",), ("kubelet",)
 COMPONENTS = (*ETCD, "kube-apiserver", *STATELESS)
 UNITS = (*RUNTIME, *KUBELET, "haproxy", "keepalived")
 ALL = (*COMPONENTS, *UNITS, *AGENTS)
-DAMAGED_STORE = f"{CONTAINERD_ROOT}/damaged"
 _DAMAGED_BBOLT = "freepages:|Page expected to be|invalid freelist page|invalid page type|invalid database"
 # Go names the system call and the path. Kernel file systems give the same errors for reasons that are not a disk.
 _ON_DISK = (
@@ -43,6 +43,7 @@ class LogSource:
     etcd_members: Sequence[str] = ()
     # etcd can be either.
     is_unit: bool = False
+    containerd_root: str = CONTAINERD_ROOT
 
 
 @dataclass(frozen=True)
@@ -76,10 +77,10 @@ def _empty_container_store(source: LogSource) -> NextStep:
     The old containers keep running without containerd, and only a reboot keeps them from running twice. The playbook
     reboot refuses a node that is not Ready. The directory itself stays, because it can be a mount point.
     """
-    host = source.host
+    host, root = source.host, shlex.quote(source.containerd_root)
     move = (
-        f"systemctl stop kubelet containerd && d=$(mktemp -d {DAMAGED_STORE}.XXXXXX)"
-        f' && mv {CONTAINERD_ROOT}/io.containerd.* "$d" && systemctl reboot'
+        f"systemctl stop kubelet containerd && d=$(mktemp -d {root}/damaged.XXXXXX)"
+        f' && mv {root}/io.containerd.* "$d" && systemctl reboot'
     )
     has_peers = host in source.etcd_members and len(source.etcd_members) > 1
     return NextStep(
@@ -89,8 +90,8 @@ def _empty_container_store(source: LogSource) -> NextStep:
         Shell(move, host),
         " Then restore the images with ",
         Playbook("site"),
-        ", and free the space: ",
-        Shell(f"rm -rf {DAMAGED_STORE}.*", host),
+        ". Once the node works, delete the damaged copy: ",
+        Shell(f"rm -rf {root}/damaged.*", host),
     )
 
 

@@ -9,9 +9,12 @@ Ansible compiles a task's templates again for each host. With 1,000 hosts, that 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_list
+from ansible.errors import AnsibleError
+
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list
 
 
 def options_from(names: Mapping[str, Any], value_of: Callable[[str], Any]) -> dict[str, Any]:
@@ -27,10 +30,20 @@ def options_from(names: Mapping[str, Any], value_of: Callable[[str], Any]) -> di
             if all(value not in ("", None) for value in suboptions.values()):
                 options[option] = suboptions
         elif isinstance(source, str):
-            options[option] = value_of(source)
+            options[option] = _value(source, value_of)
         else:
-            options[option] = [item for name in source for item in _items(value_of(name))]
+            options[option] = [item for name in source for item in _items(_value(name, value_of))]
     return options
+
+
+def _value(name: str, value_of: Callable[[str], Any]) -> Any:
+    variable, _dot, key = name.partition(".")
+    if not key:
+        return value_of(variable)
+    # The plan reports a variable that is not a mapping, or that cannot be evaluated.
+    with suppress(AnsibleError, KeyError, ValueError):
+        return str(as_dict(value_of(variable))[key] or "")
+    return ""
 
 
 def _items(value: Any) -> list[Any]:

@@ -81,7 +81,7 @@ def _findings(proposal: Proposal) -> list[Finding]:
 def _can_be_opened(finding: Finding) -> bool:
     """site cannot help with rules that preflight does not understand, or that no service loads at boot."""
     actions = [action for actions in alternatives_of(finding.next_step) for action in actions]
-    return SetVariable("kube_host_firewall", "manage") in actions or "blocks this controller" in finding.found
+    return SetVariable("kube_host_firewall", "manage") in actions
 
 
 def review(proposal: Proposal) -> list[Finding]:

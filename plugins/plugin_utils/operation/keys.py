@@ -15,6 +15,7 @@ from ...module_utils.common.findings import FATAL, WARNING, Finding
 from ...module_utils.common.unchecked import mapping
 from ...module_utils.common.x509 import same_ca
 from ...module_utils.host.damaged_files import CERTIFICATES, SHARED_FILES
+from ...module_utils.host.key_report import KEY
 from ...module_utils.site.evidence import INIT, JOIN, majority_ca
 from ...module_utils.site.facts import NodeInfo, parse_node_info
 from ...module_utils.site.scope import ETCD, PLANES
@@ -38,9 +39,14 @@ def _members(nodes: Sequence[NodeInfo]) -> Iterator[HostHealth]:
             yield HostHealth(node, key_marks=facts.key_marks)
 
 
-def key_findings(nodes: Sequence[NodeInfo], needed: Collection[str]) -> list[Finding]:
+def reported_keys(name: str, result: Mapping[str, Any]) -> HostHealth:
+    """result: that of a module which calls report_keys."""
+    node = parse_node_info(name, {"kubernetes": plain(result.get(KEY))})
+    return HostHealth(node, key_marks=node.kubernetes.key_marks)
+
+
+def key_findings(hosts: Sequence[HostHealth], needed: Collection[str]) -> list[Finding]:
     """needed: the hosts that the run restarts or copies from. The others get a warning."""
-    hosts = list(_members(nodes))
     names = [host.name for host in hosts]
     damaged = [host for host in hosts if host.facts.kubernetes.damaged.keys() & {*SHARED_FILES, *CERTIFICATES}]
     rows = [row for host in damaged for row in check_files(host, names, (), hosts)] + check_agreement(hosts, names, ())
@@ -51,10 +57,15 @@ def key_findings(nodes: Sequence[NodeInfo], needed: Collection[str]) -> list[Fin
     ]
 
 
-def check_keys(task_vars: Mapping[str, Any], needed: Collection[str]) -> list[Finding]:
-    """From the facts that the hosts have registered."""
-    nodes = {}
-    for name in (name for group in (PLANES, ETCD) for name in task_vars.get("groups", {}).get(group, ())):
-        facts = mapping(result_of(untemplated(task_vars["hostvars"], name), [PREFLIGHT_FACTS]).get("node"))
-        nodes[name] = parse_node_info(str(name), {"kubernetes": plain(facts.get("kubernetes"))})
-    return key_findings(list(nodes.values()), needed)
+def check_keys(task_vars: Mapping[str, Any], needed: Collection[str], register: str = PREFLIGHT_FACTS) -> list[Finding]:
+    """register: the result of node_info, or of a module that calls report_keys."""
+    groups = task_vars.get("groups", {})
+    nodes, others = [], []
+    for name in map(str, dict.fromkeys([*groups.get(PLANES, ()), *groups.get(ETCD, ())])):
+        variables = untemplated(task_vars["hostvars"], name)
+        result = result_of(variables, [register])
+        if facts := mapping(result.get("node")):
+            nodes.append(parse_node_info(name, {"kubernetes": plain(facts.get("kubernetes"))}))
+        else:
+            others.append(reported_keys(name, result))
+    return key_findings([*_members(nodes), *others], needed)

@@ -17,6 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.findings_di
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.keys import check_keys
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.second_manifests import check_second_manifests
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
@@ -83,8 +84,8 @@ class OperationStep(PlaybookStep):
     REPORTS_NO_FINDINGS: ClassVar[bool] = True
     # The groups whose plays replace, restart or stop static pods. A second manifest on their hosts refuses the run.
     STATIC_POD_GROUPS: ClassVar[tuple[str, ...]] = ()
-    # Damaged keys refuse the run on the same hosts. Elsewhere they are a warning.
-    CHECKS_KEYS: ClassVar[bool] = True
+    # The result that describes each host's keys, or "". Damaged ones refuse the run on the same hosts.
+    KEYS_REGISTER: ClassVar[str] = PREFLIGHT_FACTS
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         raise NotImplementedError
@@ -96,7 +97,7 @@ class OperationStep(PlaybookStep):
         touched = [name for group in self.STATIC_POD_GROUPS for name in plan.groups.get(group, ())]
         if copies := check_second_manifests(touched, task_vars.get("hostvars", {})):
             plan = replace(plan, findings=[*plan.findings, *copies])
-        if self.CHECKS_KEYS and (keys := check_keys(task_vars, touched)):
+        if self.KEYS_REGISTER and (keys := check_keys(task_vars, touched, self.KEYS_REGISTER)):
             plan = replace(plan, findings=[*plan.findings, *keys])
         hosts = len(task_vars.get("ansible_play_hosts_all") or ())
         show_plan(self.messages, plan, hosts, reports_no_findings=self.REPORTS_NO_FINDINGS)

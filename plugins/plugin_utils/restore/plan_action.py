@@ -12,6 +12,7 @@ from typing import Any, ClassVar, TypeVar
 
 from ansible import constants
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
     THEN_RERUN,
@@ -33,6 +34,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import RESTORE_ETCD, RESTORE_HOST
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import StepAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.keys import key_findings, reported_keys
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.host_results import (
     control_plane_keys,
     data_result,
@@ -107,6 +109,14 @@ def with_credentials(
         ),
         *admin_problems(snapshot.get("admin_group", ""), [result.get("leak_group", "") for result in results.values()]),
     ]
+    # Keys that only disagree must not keep the cluster down.
+    hosts = [reported_keys(name, result) for name, result in results.items()]
+    for finding in key_findings(hosts, [host.name for host in hosts if host.facts.kubernetes.damaged]):
+        line = NextStep(f"{finding.host}: {finding.found}. ", finding.next_step)
+        if finding.level == FATAL:
+            refusals.append(line)
+        else:
+            plan = replace(plan, report=(*plan.report, line))
     return replace(plan, refusals=(*refusals, *plan.refusals), confirmed=plan.confirmed and not refusals)
 
 

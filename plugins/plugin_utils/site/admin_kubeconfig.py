@@ -22,8 +22,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import x509
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal, warning
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.yaml_source import load_yaml
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError, RefusedError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import KubeConfig, load, load_yaml, parse
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import KubeConfig, load, parse
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.controller_paths import write_obstacle
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import client_servers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import ClientServers, Health, Tree

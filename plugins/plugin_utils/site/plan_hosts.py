@@ -13,8 +13,9 @@ from typing import Any
 from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.own_ca_variables import NAMES as CA_VARIABLES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import NAMES as FIREWALL_VARIABLES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.user_files import parse_user_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.vip import interface_for
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import capacity, kubespray
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.backup_encryption import wanted_by_site
@@ -130,6 +131,10 @@ def read_host(variables: Variables, result: Variables, groups: Iterable[str], in
     if in_play:
         role_values, role_errors = role_arguments.read(variables)
         host.update(_foreign_variables(variables, role_values), values=role_values, unreadable=role_errors | errors)
+        with contextlib.suppress(InputError, ValueError):
+            host["user_files"] = [
+                str(file["path"]) for file in parse_user_files(role_values.get("kube_host_files") or [])
+            ]
         if "node" not in result:
             host["unreachable"], host["problem"] = problem_of(result)
     return host

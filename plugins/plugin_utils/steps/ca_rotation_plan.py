@@ -35,6 +35,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import CLUSTER_CA, EXTEND, ROTATE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import WARNING
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import CA_ROTATION_STATE
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import check_destination
@@ -94,6 +95,7 @@ def plan_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Operatio
 
 class Step(OperationStep):
     SPEC = SPEC
+    KEYS_REGISTER = CA_ROTATION_STATE
     STATIC_POD_GROUPS = (
         "kube_rotate_trust_control_plane",
         "kube_rotate_sign_control_plane",

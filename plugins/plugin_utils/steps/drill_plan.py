@@ -71,6 +71,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.plan import 
     without_vip,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import DRILL_DISKS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.drills.facts import collect
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 
@@ -106,6 +107,8 @@ SPEC: dict[str, Any] = {
 
 class Step(OperationStep):
     SPEC = SPEC
+    KEYS_REGISTER = DRILL_DISKS
+    STATIC_POD_GROUPS = ("kube_drill",)
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         roles = {CONTROL_PLANE: "control_planes", WORKER: "workers", LOAD_BALANCER: "balancers"}

@@ -39,7 +39,7 @@ SPEC: dict[str, Any] = {
 class Step(OperationStep):
     SPEC = SPEC
     REPORTS_NO_FINDINGS = False
-    CHECKS_KEYS = False
+    KEYS_REGISTER = ""
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         inspection = read_play_inspection(task_vars, has_facts=options["has_facts"])

@@ -27,7 +27,7 @@ SPEC: dict[str, Any] = {"missed": {"type": "list", "elements": "str", "required"
 class Step(OperationStep):
     SPEC = SPEC
     REPORTS_NO_FINDINGS = False
-    CHECKS_KEYS = False
+    KEYS_REGISTER = ""
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         results = host_results(task_vars, task_vars["ansible_play_hosts_all"], HAPROXY_CONFIG)

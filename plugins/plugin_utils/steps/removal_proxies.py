@@ -30,7 +30,7 @@ SPEC: dict[str, Any] = {"proxies": {"type": "dict", "required": True}}
 class Step(OperationStep):
     SPEC = SPEC
     REPORTS_NO_FINDINGS = False
-    CHECKS_KEYS = False
+    KEYS_REGISTER = ""
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         given = options["proxies"]

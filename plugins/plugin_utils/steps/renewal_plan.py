@@ -118,6 +118,8 @@ def operation_plan(plan: RenewalPlan, *, effects: bool) -> OperationPlan:
 
 class Step(OperationStep):
     SPEC = SPEC
+    KEYS_REGISTER = RENEWAL_CONTROL_PLANE
+    STATIC_POD_GROUPS = ("kube_renew_control_plane",)
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         hostvars = task_vars["hostvars"]

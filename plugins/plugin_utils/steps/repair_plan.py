@@ -26,7 +26,7 @@ SPEC: dict[str, Any] = {"files": {"type": "str"}, "source": {"type": "str"}}
 class Step(OperationStep):
     SPEC = SPEC
     REPORTS_NO_FINDINGS = False
-    CHECKS_KEYS = False
+    KEYS_REGISTER = ""
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         snapshot = read_snapshot(task_vars)

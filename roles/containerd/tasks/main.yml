@@ -4,7 +4,7 @@
     receipt: {name: containerd, known: "{{ kube_receipts }}"}
     directories: "{{ __containerd_directories + (containerd_registry_mirrors | quorum.kubeadm.mirror_directories) }}"
     files: >-
-      {{ __containerd_files
+      {{ __containerd_files + [__containerd_mounts]
          + (containerd_registry_mirrors | quorum.kubeadm.mirror_files(kube_source_logins, [kube_source_files, kube_source_repository]))
          + __containerd_proxy.files }}
     absent: "{{ __containerd_proxy.absent }}"

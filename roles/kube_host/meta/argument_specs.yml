@@ -70,6 +70,10 @@ argument_specs:
           mode:
             description: Octal mode in quotes. Defaults to V(0644), or V(0600) for a secret.
             type: str
+      kube_cni:
+        description: Shared variable. See the C(kube_inputs) role.
+        type: str
+        choices: [flannel, cilium, calico, manifest, none]
       kube_source:
         description: Shared variable. See the C(kube_inputs) role.
         type: str

@@ -23,10 +23,12 @@ __kube_host_own_files:
   - path: /etc/tmpfiles.d/quorum-kubeadm.conf
     content: |
       # Kept by quorum.kubeadm.
+      {% if kube_cni == 'flannel' %}
       # No pod keeps its network across a boot. A power cut can leave these files empty, and an empty one reserves
       # its address forever, or keeps its pod from starting.
       r! /var/lib/cni/flannel/*
       r! /var/lib/cni/networks/cbr0/[0-9a-f]*
+      {% endif %}
   - path: /etc/modules-load.d/quorum-kubeadm.conf
     content: "{{ lookup('ansible.builtin.template', 'modules.conf.j2') }}"
   # At boot the last file wins, and 99-sysctl.conf is a link to /etc/sysctl.conf on many systems.

@@ -10,6 +10,8 @@
     variables:
       packages: [kube_preflight_packages, __kube_preflight_known_packages]
       disk_paths: [kube_preflight_min_free_mib, __kube_preflight_disk_paths]
+      containerd_root: containerd_config.root
+      resolv_confs: [kubelet_config.resolvConf, kube_preflight_kubelet_config.resolvConf, kube_control_plane_kubelet_config.resolvConf]
       kernel_modules: kube_preflight_addon_modules
       api_urls: kube_preflight_api_urls
       replaced: kube_preflight_replaced

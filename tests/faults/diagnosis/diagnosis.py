@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
+import re
 import time
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import partial
 from typing import Any
 
@@ -28,6 +29,7 @@ from tests.faults.diagnosis.diagnosis_faults import CASES, Fault, Script
 from tests.faults.operations import operations
 from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
+from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep
 from tests.faults.support.steps import Failed, Passed, problem_of
 
@@ -129,14 +131,20 @@ def describe(faults: Sequence[Fault], rows: Sequence[Row]) -> str:
     return "; ".join(repairs)
 
 
-def try_faults(site: Site, faults: Sequence[Fault]) -> str:
+def report_of(site: Site, faults: Sequence[Fault]) -> list[Row]:
+    run = site.play(VERIFY, "-e", "verify_timeout=20")
+    save_output("-".join(["diagnosis", *re.findall(r"\w+", faults[0].name)]), run)
+    return list(run.verify.get("rows", []))
+
+
+def try_faults(site: Site, faults: Sequence[Fault], check: Callable[[Sequence[Row]], str] = lambda _rows: "") -> str:
     undone: set[Fault] = set()
     for fault in faults:
         run_scripts(site, fault.inject)
     try:
         time.sleep(max(fault.seconds for fault in faults))
-        rows = site.play(VERIFY, "-e", "verify_timeout=20").verify.get("rows", [])
-        problem = misdiagnosis(faults, rows)
+        rows = report_of(site, faults)
+        problem = check(rows) or misdiagnosis(faults, rows)
         for fault in faults:
             problem = problem or follow(site, fault, rows, undone)
         problem = problem or recovered(site, faults)
@@ -170,9 +178,16 @@ def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[Numbered
     return run_steps(site, steps, only, reuse=reuse)
 
 
-def run_steps(site: Site, steps: numbered_steps.Steps, only: Collection[int], *, reuse: bool) -> Iterator[NumberedStep]:
+def run_steps(
+    site: Site,
+    steps: numbered_steps.Steps,
+    only: Collection[int],
+    *,
+    reuse: bool,
+    first: Callable[[Site], str] = install,
+) -> Iterator[NumberedStep]:
     """A wrong diagnosis does not stop the campaign, but a cluster that stays broken does."""
-    steps = [("a healthy cluster passes", partial(install, site)), *steps]
+    steps = [("a healthy cluster passes", partial(first, site)), *steps]
     selected = {*only, *([] if reuse or not only else [1])}
     for number, step in enumerate(steps, 1):
         for result in numbered_steps.run(site, {number: [step]}, selected):

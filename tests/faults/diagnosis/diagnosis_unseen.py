@@ -129,7 +129,10 @@ UNSEEN: tuple[Fault, ...] = (
     # HAProxy's API frontend has reached maxconn, here by a low limit, so new connections to the VIP hang.
     Fault(
         "HAProxy has no connections left",
-        on("lb1,lb2", rewrite(HAPROXY_CONFIG, "s/^frontend kube_api$/&\\n    maxconn 4/") + f" && {RESTART_HAPROXY}"),
+        on(
+            "lb1,lb2",
+            rewrite(HAPROXY_CONFIG, "s/^frontend kube_api_vip$/&\\n    maxconn 4/") + f" && {RESTART_HAPROXY}",
+        ),
         ("", "maxconn"),
         on("lb1,lb2", restore(HAPROXY_CONFIG, "maxconn 4$", RESTART_HAPROXY)),
         seconds=20,

@@ -75,7 +75,7 @@ LEFT_OUT = {
     ),
     "They take from half an hour to several hours. Run those whose subject has changed": (
         "anywhere-site anywhere-remove anywhere-replace external-etcd operations rotate_ca diagnosis alerts addons "
-        "adoption adoption-ha adoption-kubespray move"
+        "adoption adoption-ha adoption-kubespray move deliberate"
     ),
     "They test one optional feature or layout. Run those whose subject has changed": (
         "external-upgrade sources-trixie sources-bookworm sources-broken metrics-server endpoint local-proxies-move "

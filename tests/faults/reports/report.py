@@ -16,7 +16,7 @@ from bench.tables import source_line, table, upgrade_of
 from lab.debian import SUITES
 from tests.faults.addons import addons, untested_addons
 from tests.faults.adoption import adoption, adoption_external, adoption_ha, adoption_keepalived, adoption_kubespray
-from tests.faults.diagnosis import awkward, diagnosis, incidents
+from tests.faults.diagnosis import awkward, deliberate, diagnosis, incidents
 from tests.faults.first_use import first_use, quick_start_campaign
 from tests.faults.networking import endpoint, local_proxies, local_proxies_move
 from tests.faults.nodes import move
@@ -496,6 +496,7 @@ SECTIONS: dict[str, Section] = {
     "awkward": awkward.section,
     "diagnosis": diagnosis.section,
     "incidents": incidents.section,
+    "deliberate": deliberate.section,
     "zones": report_runs.zones,
     "ordinary": report_runs.ordinary,
     "secrets": report_runs.secrets,

@@ -96,6 +96,7 @@ SUBJECTS = {
     "own-kernel": "Reboots, graceful shutdown, kernel checks and an upgrade with control planes in VMs",
     "awkward": "No false alarm on an awkward but healthy cluster",
     "diagnosis": "`verify` names the cause of each fault, and its next step repairs it",
+    "deliberate": "No printed command touches a deliberate difference, and exit codes are right",
     "incidents": "`verify` finds the cause of a fault by comparison, and its commands repair it",
     "zones": "Loss of a zone",
     "ordinary": "Common host and inventory setups",

@@ -115,8 +115,8 @@ def test_haproxy_keeps_the_previous_port_and_the_vip_of_a_former_load_balancer(t
     plays.answers["node_info"]["cp1"]["node"]["kubernetes"]["endpoint_change"] = record
     plays.answers["kubeconfig"] = {"*": {"failed": True, "msg": "stop"}}
     assert plays.play("site") != 0
-    assert "frontend kube_api\n    bind *:8443\n" in haproxy_config(plays, "cp1")
-    assert "frontend kube_api\n" not in haproxy_config(plays, "cp2")
+    assert "frontend kube_api_vip\n    bind *:8443\n" in haproxy_config(plays, "cp1")
+    assert "frontend kube_api_vip\n" not in haproxy_config(plays, "cp2")
     (tmp_path / HAPROXY[1:]).parent.mkdir(parents=True)
     for name, ports in (("cp1", [7445]), ("w1", [7445, 6443])):
         (tmp_path / HAPROXY[1:]).write_text(haproxy_config(plays, name))

@@ -24,6 +24,7 @@ def self_signed(path: Path, days: int = 1, common_name: str = "test") -> Path:
         .serial_number(x509.random_serial_number())
         .not_valid_before(now - timedelta(days=1))
         .not_valid_after(now + timedelta(days=days))
+        .add_extension(x509.SubjectAlternativeName([x509.DNSName("kubernetes")]), critical=False)
         .sign(key, hashes.SHA256())
     )
     private = key.private_bytes(

@@ -154,12 +154,13 @@ def test_a_file_that_the_host_cannot_parse_is_refused_by_name(
     plane: KubesprayNode, monkeypatch: pytest.MonkeyPatch, path: str
 ) -> None:
     plane.append(path, "providerID: >-\n  folded\n")
-    assert plane.survey().refusals == []
     monkeypatch.setitem(sys.modules, "yaml", None)
+    assert plane.survey().refusals == []
+    plane.append(path, "maxPods: [\n")
     survey = plane.survey()
     ((found, step),) = survey.refusals
     assert found.startswith(f"it cannot parse {path}: line ")
-    assert "Install PyYAML" in step
+    assert "Correct its syntax" in step
     assert found in [refusal.found for refusal in plan.plan_adoption(plan.AdoptionRequest({"cp1": survey})).refusals]
 
 

@@ -12,6 +12,7 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.config import parse_destination
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean, pem
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.yaml_source import load_yaml
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import kubeconfig, manifest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software import openpgp
@@ -82,7 +83,7 @@ def test_a_manifest_and_a_kubeconfig(encoding: str, tmp_path: Path) -> None:
 
 
 def _as_json(text: str) -> str:
-    return json.dumps(kubeconfig.load_yaml(text))
+    return json.dumps(load_yaml(text))
 
 
 @pytest.mark.parametrize("encoding", ENCODINGS)

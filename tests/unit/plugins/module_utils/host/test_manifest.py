@@ -16,7 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_manifest 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubeadm_files import command_line
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.manifest import read_manifest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.running_manifest import differing_flags
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.setting_documents import flags_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import flags_of
 
 PIECES = [*"abc   \n\n\t#:,-?'\"\\{}[]&*!|>%@=é😀", ": ", " #", "- ", "---", "long words in a row "]
 EDITED = """\

@@ -145,9 +145,8 @@ def test_no_kubeconfig_at_all_is_refused_without_being_quoted(text: str) -> None
     assert "very-secret" not in str(caught.value)
 
 
-def test_unusual_yaml_without_pyyaml_says_what_to_do(no_pyyaml: None) -> None:
-    with pytest.raises(InputError, match="install PyYAML on the host"):
-        parse("a: &anchor b\nc: *anchor", "x", nothing)
+def test_any_style_is_read_without_pyyaml(no_pyyaml: None) -> None:
+    assert parse(yaml.safe_dump(tree(), default_style=">"), "x", nothing) == parse(json.dumps(tree()), "x", nothing)
 
 
 def test_a_kubeconfig_shows_no_secret() -> None:

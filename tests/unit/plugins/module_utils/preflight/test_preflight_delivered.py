@@ -52,6 +52,8 @@ def test_name_servers_that_pods_cannot_reach(tmp_path: Path, etc: str, resolved:
     world = world_with(facts(tmp_path, resolved=bool(resolved), **files))
     assert found in world.only_finding("resolver").found if found else not world.findings("resolver")
     world.rules["kubelet_config"] = {"resolvConf": "/etc/kubernetes/resolv.conf"}
+    assert "does not exist" in world.only_finding("resolver").found
+    world.hosts["w1"]["user_files"] = ["/etc/kubernetes/resolv.conf"]
     assert not world.findings("resolver")
 
 

@@ -199,7 +199,7 @@ def test_no_kubelet(tmp_path: Path) -> None:
 
 def test_a_configuration_that_cannot_be_read(tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
-    host.write(kubeadm_files.KUBELET_CONFIG, "kind: &a KubeletConfiguration\n")
+    host.write(kubeadm_files.KUBELET_CONFIG, "kind: [KubeletConfiguration\n")
     found = subject.read_kubelet(host, 0, None)
     assert (found["config"], found["config_present"]) == (None, True)
 

@@ -73,5 +73,5 @@ def test_missing_and_unwanted_addons_are_told() -> None:
     left = only(check_addons({}, [deployment(2)], lambda _path: "not asked"))
     assert (left.status, left.found) == ("warn", "installed, but not in kube_addons")
     command = "kubectl delete apiservice,deployment --all-namespaces -l quorum.kubeadm/addon=metrics-server"
-    assert left.next_step.endswith(command)
+    assert f"{command} To undo that" in left.next_step
     assert not check_addons({}, [], lambda _path: "")

@@ -36,6 +36,7 @@ HEALTHY: dict[str, Any] = {
     },
     "health": {
         "disks": {"/var/lib/containerd": DISK, "/var/lib/kubelet": DISK},
+        "containerd_root": "/var/lib/containerd",
         "memory_available_mib": 2000,
         "conntrack": [100, 131072],
         "kubelet_config": {},

@@ -1,20 +1,19 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The YAML subset is parsed exactly as PyYAML parses it. Everything else is refused."""
+"""The parser and the writer for hosts agree with PyYAML, except where Kubernetes does not."""
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 import pytest
 import yaml
-from hypothesis import example, given
+from hypothesis import given
 from hypothesis import strategies as st
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.yaml_subset import (
-    UnsupportedYamlError,
-    dumps,
-    loads,
-)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.yaml_source import load_yaml
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.yaml_writer import dumps
 
 KEYS = st.text("abNo-_.y1/", min_size=1, max_size=6)
 PLAIN = st.one_of(
@@ -33,7 +32,7 @@ TREES = st.dictionaries(
     ),
     max_size=5,
 )
-# Fragments near the edges of the subset, chosen so that random inputs are often valid.
+# Fragments that a writer might wrongly leave unquoted.
 EDGES = r"""a b 1 0 1.5 ~ : :: - ' " # | > % @ ` ? , [ { null yes {} [] --- x/y 10.0.0.1 0x1F 1e3 1:30 2026-01-31
     &a *a ! = << 2001:db8::/32 ::1 2001:db8:1:2:a00:27ff:fe4e:66a1 2001:1:2:3:4:5:6:7 10.0.0.1,fd00::1 1h2m
     0b1 1_0 .inf -1 +1 012 1:: \n é
@@ -44,53 +43,39 @@ PIECES = st.sampled_from([*EDGES.split(), ": ", "- ", " #", "\n---\n", "\n", "\n
 
 @given(st.dictionaries(KEYS, st.lists(PIECES, max_size=3).map("".join), min_size=1) | TREES.filter(bool))
 def test_what_is_written_is_read_back_by_pyyaml(tree: dict[str, object]) -> None:
-    assert yaml.safe_load(dumps(tree)) == tree
+    assert yaml.safe_load(dumps(tree)) == load_yaml(dumps(tree)) == tree
 
 
-@given(TREES)
-def test_what_is_dumped_in_block_style_is_read_back_or_refused(tree: dict[str, object]) -> None:
-    text = yaml.safe_dump(tree, default_flow_style=False, width=10**6)
+POD = """\
+kind: Pod
+spec:
+  containers:
+  - command:
+    - etcd
+    - --name=a  # b
+    env: [{name: "A"}]
+  hostNetwork: true
+"""
+
+
+def outcome(load: Callable[[str], object], text: str) -> object:
     try:
-        found = loads(text)
-    except UnsupportedYamlError:
-        return
-    assert found == yaml.safe_load(text)
+        return load(text)
+    except (ValueError, yaml.YAMLError):
+        return "invalid"
 
 
-@given(st.lists(PIECES, max_size=25).map("".join))
-@example("a: b\n c: d")
-@example("a:\n- b\n- - c\n  - d")
-@example("a: 'it''s'\nb: \"x\\ny\"")
-@example("a: 012")
-@example(" ---")
-@example("#\ra")
-@example("# x\n---\n---\na: b")
-@example("- a: b\n  c: d\n-\n  e: f\n- - g")
-@example("a: =")
-@example("a:\n   - b\n  - c")
-def test_a_text_means_what_it_means_to_pyyaml_or_nothing(text: str) -> None:
-    try:
-        found = loads(text)
-    except UnsupportedYamlError:
-        return
-    theirs = yaml.safe_load(text)
-    assert found == theirs
-    assert repr(found) == repr(theirs)
+@pytest.mark.parametrize("typo", ["", " ", "\n", "- ", "'", '"', "@", " #", "x", "\0"])
+def test_a_typo_anywhere_means_the_same_as_to_pyyaml(typo: str) -> None:
+    for position in range(POD.index("[")):
+        text = POD[:position] + typo + POD[position + (not typo) :]
+        assert outcome(load_yaml, text) == outcome(yaml.safe_load, text), text
 
 
-FLOW_PIECES = st.sampled_from([*"[]{}", ", ", ",", ": ", " ", " # c", "a", "b", "'", '"', "'a, #b'", '"a: ]"']) | PIECES
-
-
-@given(st.sampled_from(["a: [", "a: {b: ", "- [", "a: "]), st.lists(FLOW_PIECES, max_size=6), st.sampled_from("]} "))
-@example("a: ", ["b#c"], " ")
-@example("a: [", ["::1"], "]")
-def test_flow_collections_and_comments_match_pyyaml_or_are_refused(start: str, middle: list[str], end: str) -> None:
-    text = "".join([start, *middle, end])
-    try:
-        found = loads(text)
-    except UnsupportedYamlError:
-        return
-    assert repr(found) == repr(yaml.safe_load(text))
+def test_scalars_have_the_types_that_kubernetes_gives_them() -> None:
+    text = "[yes, Off, ~, 0644, 0x10, 1_000, 1e3, '1', !!str 2, &a 3, *a, 22:22, 2026-01-31, 1.2.3]"
+    expected = [True, False, None, 420, 16, 1000, 1000.0, "1", "2", 3, 3, "22:22", "2026-01-31", "1.2.3"]
+    assert repr(load_yaml(text)) == repr(expected)
 
 
 @pytest.mark.parametrize(
@@ -107,7 +92,7 @@ def test_flow_collections_and_comments_match_pyyaml_or_are_refused(start: str, m
     ],
 )
 def test_manual_edits_are_read(text: str) -> None:
-    assert loads(text) == yaml.safe_load(text)
+    assert load_yaml(text) == yaml.safe_load(text)
 
 
 def test_kubeadm_writes_nothing_that_is_refused() -> None:
@@ -137,7 +122,7 @@ networking:
   serviceSubnet: 2001:db8::/112,10.96.0.0/12
 proxy: {}
 """
-    assert loads(text) == yaml.safe_load(text)
+    assert load_yaml(text) == yaml.safe_load(text)
 
 
 def test_a_static_pod_and_a_kubelet_configuration() -> None:
@@ -168,29 +153,20 @@ memoryThrottlingFactor: 0.9
 oomScoreAdj: -999
 status: {}
 """
-    assert loads(text) == yaml.safe_load(text)
-    assert loads(text)["memoryThrottlingFactor"] == 0.9
+    assert load_yaml(text) == yaml.safe_load(text)
+    assert load_yaml(text)["memoryThrottlingFactor"] == 0.9
 
 
 @pytest.mark.parametrize(
     "text",
     [
-        "a: |\n  b",
-        "a: &x b",
-        "a: {b: c,\n  d: e}",
-        "a: {b}",
-        "a: [b: c]",
-        "a: {b: c, b: d}",
         "a: [b] c",
-        "a: yes",
-        "a: 0x10",
-        "a: 1.5e3",
-        "a: .5",
-        "a: 2026-01-31",
-        "a: b\na: c",
-        "\ta: b",
+        "a: b: c",
+        "a: - b",
+        "a: >b",
+        "a:\n\tb: c",
     ],
 )
-def test_what_needs_pyyaml_is_refused(text: str) -> None:
-    with pytest.raises(UnsupportedYamlError, match="line"):
-        loads(text)
+def test_invalid_yaml_is_refused(text: str) -> None:
+    with pytest.raises(ValueError, match="line"):
+        load_yaml(text)
