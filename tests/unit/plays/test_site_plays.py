@@ -510,3 +510,17 @@ def test_in_a_restored_cluster_the_nodes_of_all_blank_machines_are_deleted_befor
     joined = ["cp2", "cp3", *WORKERS]
     assert [order.index(f"kube_node_absent {name}") < order.index(f"kubeadm {name}") for name in joined] == [True] * 4
     assert "kube_node_absent cp1" not in order
+
+
+def test_no_control_plane_joins_if_another_one_cannot_get_its_images(make: Make) -> None:
+    plays = make(nodes=())
+    plays.variables = {"kube_cni": "none", "containerd_config": {"root": "/data/100% full"}}
+    plays.answers["bundle_images"] = plays.answers["release_images"] = {"cp3": {"failed": True, "msg": "no image"}}
+    assert plays.play("site") == 2, plays.output
+    assert "No control plane joins, because cp3 failed" in plays.output
+    assert not [action for action in actions(plays) if action.startswith("join cp")]
+    written = "".join(
+        file.get("content", "") for call in plays.of("host_config", "w1") for file in call.arguments.get("files", ())
+    )
+    assert '\nRequiresMountsFor="/data/100%% full"\nRequiresMountsFor="/run/containerd"\n' in written
+    assert "/var/lib/cni/flannel" not in written

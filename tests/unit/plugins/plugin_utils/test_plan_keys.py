@@ -3,13 +3,26 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plans report damaged and disagreeing keys, and never take them from such a host."""
 
+from dataclasses import replace
+from datetime import timedelta
+from pathlib import Path
 from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.host_renewal_plan import (
+    RenewalRequest,
+    plan_host_renewal,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, alternatives_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import CA_ROTATION
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.key_report import report_keys
+from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_plan import RestorePlan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.keys import check_keys
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action import with_credentials
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_plan import needing_sound_keys
+from tests.unit.fake_renewal_host import NOW, STACKED, FakeRenewalHost
+from tests.unit.plugins.module_utils.fake_host import FakeHost
 from tests.unit.preflight_world import FOREIGN_CA, PLANES, World, existing
 
 KEY = "/etc/kubernetes/pki/sa.key"
@@ -60,3 +73,27 @@ def test_one_wrong_ca_makes_no_node_foreign() -> None:
         world.kubernetes(name)["key_marks"][path] = [world.kubernetes(name)["ca_pem"]]
     (finding,) = world.ask().fatal
     assert finding.next_step.endswith(f"-e nodes=cp1 -e repair_files={path} -e repair_source=cp2")
+
+
+def test_the_renewal_timer_restarts_nothing_over_a_damaged_key() -> None:
+    facts = replace(FakeRenewalHost().facts(), damaged_keys=(KEY,))
+    (refusal,) = plan_host_renewal(facts, RenewalRequest(NOW, timedelta(), renew_all=True), STACKED).refusals
+    assert KEY in refusal
+
+
+@pytest.mark.parametrize(("keys", "is_refused"), [(EMPTY, True), (OTHER, False)])
+def test_a_restore_reports_both_but_refuses_only_damage(keys: dict[str, Any], is_refused: bool) -> None:
+    hostvars = {name: {"data": {"shared_keys": {"key_marks": {KEY: ["a"]}}}} for name in PLANES}
+    hostvars["cp1"]["data"]["shared_keys"] = keys
+    plan = with_credentials(RestorePlan(report=(), confirmed=True), {}, PLANES, {"data_register": "data"}, hostvars)
+    (line,) = plan.refusals if is_refused else plan.report
+    assert "repair_source=cp2" in line
+    assert plan.confirmed != is_refused
+
+
+def test_damage_does_not_keep_a_rotation_from_resuming(tmp_path: Path) -> None:
+    host = FakeHost(tmp_path)
+    host.write(KEY, "")
+    assert report_keys(host) == {"shared_keys": EMPTY}
+    host.write(CA_ROTATION, "{}")
+    assert report_keys(host) == {"shared_keys": {}}

@@ -31,3 +31,8 @@ VALUES: dict[str, Any] = {
 )
 def test_each_option_has_the_value_of_its_variable(names: dict[str, Any], options: dict[str, Any]) -> None:
     assert options_from(names, VALUES.__getitem__) == options
+
+
+@pytest.mark.parametrize(("value", "root"), [({"root": "/data"}, "/data"), ({}, ""), (None, ""), ([1], ""), ("x", "")])
+def test_a_key_of_a_variable(value: object, root: str) -> None:
+    assert options_from({"a": "config.root", "b": "unset.root"}, {"config": value}.__getitem__) == {"a": root, "b": ""}

@@ -8,9 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Shell, read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.explanation import explain_rows
 from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.symptoms import OF_CHECK
-from tests.unit.compared_cluster import NUMBERS, Cluster, failure
+from tests.unit.compared_cluster import NUMBERS, PLANES, Cluster, failure
 from tests.unit.doubles.processes import write
 
 ERROR = "containerd: io.containerd.runc.v2 runtimes: lookup a: dial tcp 192.0.2.1:10250 on ens5: timeout"
@@ -74,3 +75,16 @@ def test_an_edit_must_come_just_before_the_failure(tmp_path: Path, onset: float,
     plain.age, plain.objects = HOUR, {"deviations": [], "changes": [], "errors": {}, "onsets": {"w2": onset}}
     plain.nodes["w2"].edit(CONFIG, "overlayfs", "btrfs")
     assert (CONFIG in plain.explain(failure("nodes", "w2"))[0]["next_step"]) == is_cause
+
+
+@pytest.mark.parametrize(("server", "is_cause"), [("192.0.2.77", True), ("127.0.0.1", False), ("192.0.2.100", False)])
+def test_a_wrong_server_that_all_schedulers_share(tmp_path: Path, server: str, is_cause: bool) -> None:
+    plain, path = Cluster.create(tmp_path), "/etc/kubernetes/scheduler.conf"
+    for name in PLANES:
+        write(plain.nodes[name], "/etc/kubernetes/manifests/kube-apiserver.yaml", "- --secure-port=6443\n")
+        write(plain.nodes[name], path, f"    server: https://{server}:6443\n")
+    plain.age = 5 * HOUR
+    (row,) = plain.explain(failure("scheduling", "kube-scheduler", f"dial tcp {server}:6443: refused"))
+    assert (f"{path} on cp1, cp2, cp3" in row["found"]) == is_cause
+    repaired = [action.host for action in read_step(row).actions if isinstance(action, Shell)]
+    assert repaired == (PLANES if is_cause else [])

@@ -340,3 +340,12 @@ def test_a_table_of_nftables_for_both_families() -> None:
         for port in (6443, 22)
     }
     assert [key for key, state in states.items() if state == "open"] == [("fd00::5", 6443), ("10.0.0.5", 22)]
+
+
+@pytest.mark.parametrize("is_legacy", [False, True])
+def test_iptables_rules_that_nft_does_not_list_are_found(tmp_path: Path, is_legacy: bool) -> None:
+    machine = FakeHost(tmp_path, {"systemctl show": ok(), "iptables-save": ok(samples.IPTABLES)})
+    if is_legacy:
+        machine.programs["nft --json list tables"] = ok("{}")
+        machine.write("/proc/net/ip_tables_names", "filter\n")
+    assert [row["place"] for row in (facts_of(machine) or {})["chains"]] == ["INPUT", "FORWARD"]

@@ -10,7 +10,9 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import facts, kernel
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.kernel import modules_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.pod_network import check_cpu_levels
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from tests.unit.plugins.module_utils.fake_host import FakeHost
 from tests.unit.preflight_world import World, blank, existing
 
@@ -243,3 +245,9 @@ def test_coredns_is_not_checked_in_a_running_or_partly_known_cluster() -> None:
     world = one_cpu("cp1", "w1")
     world.outside("w1")
     assert not world.findings("cpu")
+
+
+def test_ubuntu_also_gets_the_modules_of_later_kernels() -> None:
+    release = "5.15.0-1060-raspi"
+    facts = {"os": {"id": "ubuntu", "version": "22.04", "kernel": release}, "kernel": {"release": release}}
+    assert "-$(uname -r) linux-modules-extra-raspi;" in modules_step("w1", parse_node_info("w1", facts))

@@ -14,10 +14,12 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import FIELD_MANAGER
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Response
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import causes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import cluster_health as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import ExpectedCluster
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.control_plane import check_aggregated_apis
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.dns import check_forwarding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.repairs import AGENTS
 from tests.unit.doubles.api import START, FakeApi, reply
@@ -250,3 +252,14 @@ def test_the_log_of_a_failing_init_container_is_read() -> None:
     (row,) = [row for row in subject.check_cluster_health(api, EXPECTED) if row.subject == "w1" and row.evidence]
     assert "newer CPU type" in row.next_step
     assert [request.query["container"] for request in api.requests if request.path.endswith("/log")] == ["install"]
+
+
+@pytest.mark.parametrize(("manager", "may_delete"), [("helm", True), (FIELD_MANAGER, False)])
+def test_an_api_service_is_deleted_only_with_an_undo_and_never_from_an_addon(manager: str, may_delete: bool) -> None:
+    api = {
+        "metadata": {"name": "v1.a", "managedFields": [{"manager": manager}]},
+        "spec": {"service": {"namespace": "a", "name": "b"}},
+        "status": {"conditions": [{"type": "Available", "status": "False", "reason": "ServiceNotFound"}]},
+    }
+    (row,) = check_aggregated_apis([api])
+    assert ("kubectl delete" in row.next_step, "kubectl create -f" in row.next_step) == (may_delete, may_delete)

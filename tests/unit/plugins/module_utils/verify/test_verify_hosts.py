@@ -15,8 +15,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_sett
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.log_lines import last_errors
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import health_probes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import HostResults, check_services
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import (
+    HostResults,
+    check_services,
+    service_row,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.hosts import diagnose_hosts, with_kubelet_log
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.known_errors import LogSource
 from tests.unit.doubles.processes import API_UID, run_container, run_namesakes, run_process, run_unit
 
 GIB = 1 << 30
@@ -300,3 +305,10 @@ def test_damaged_binaries_and_images_lead_to_site() -> None:
     assert (check, status) == ("files", "fail")
     assert all(f"{name} is {found}" in text for name, found in damaged.items())
     assert "quorum.kubeadm.site" in text
+
+
+def test_a_damaged_store_is_moved_within_its_actual_root() -> None:
+    facts = {"health": {"containerd_root": "/data/my store", "logs": {"containerd": ["panic: freepages: failed"]}}}
+    step = service_row(LogSource("containerd", "w1"), facts, "failed", has_joined=True).next_step
+    assert "mv '/data/my store'/io.containerd.*" in step
+    assert "/var/lib/containerd" not in step
