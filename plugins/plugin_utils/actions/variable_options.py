@@ -41,7 +41,7 @@ def _value(name: str, value_of: Callable[[str], Any]) -> Any:
     if not key:
         return value_of(variable)
     # The plan reports a variable that is not a mapping, or that cannot be evaluated.
-    with suppress(AnsibleError, KeyError, ValueError):
+    with suppress(AnsibleError, KeyError, TypeError, ValueError):
         return str(as_dict(value_of(variable))[key] or "")
     return ""
 

@@ -131,7 +131,7 @@ def read_host(variables: Variables, result: Variables, groups: Iterable[str], in
     if in_play:
         role_values, role_errors = role_arguments.read(variables)
         host.update(_foreign_variables(variables, role_values), values=role_values, unreadable=role_errors | errors)
-        with contextlib.suppress(InputError, ValueError):
+        with contextlib.suppress(InputError, TypeError, ValueError):
             host["user_files"] = [
                 str(file["path"]) for file in parse_user_files(role_values.get("kube_host_files") or [])
             ]
