@@ -158,6 +158,10 @@ def _renew_certificates(_source: LogSource) -> NextStep:
     return NextStep("Run ", Playbook("renew_certificates"))
 
 
+def _restore_sandbox_image(_source: LogSource) -> NextStep:
+    return NextStep("The sandbox image is missing, and cannot be pulled. Restore it: ", Playbook("site"))
+
+
 def _restore_software(_source: LogSource) -> NextStep:
     return NextStep("Restore the missing binaries and images: ", Playbook("site"))
 
@@ -211,9 +215,10 @@ KNOWN_ERRORS = (
     KnownError(KUBELET, "no IP addresses available", _release_addresses),
     KnownError(KUBELET, "already has an IP address different from", _reset_bridge),
     KnownError(KUBELET, "flannel/subnet.env", _restart_flannel),
+    KnownError(ALL, "failed to get sandbox image|create pod sandbox.*failed to pull image", _restore_sandbox_image),
     KnownError(
         ALL,
-        "failed to find plugin|Failed at step EXEC|ErrImage|ImagePullBackOff|failed to get sandbox image",
+        "failed to find plugin|Failed at step EXEC|ErrImage|ImagePullBackOff",
         _restore_software,
     ),
 )

@@ -35,7 +35,7 @@ WRONG_SERVER = Fault(
 WRONG_ADDRESS = edited(
     "an API server advertises an unused address",
     *("cp3", "kube-apiserver", r"s/\(--advertise-address=.*\)\.[0-9]*$/\1.99/", ("api service", ".99")),
-    manual="--advertise-address",
+    manual="set that flag to the node's own address",
 )
 LOST_TRAFFIC = dropped("VXLAN is blocked", "w2", "input", "udp dport 8472", ("pod network", "w2"))
 NO_SANDBOX = Fault(
@@ -45,7 +45,7 @@ NO_SANDBOX = Fault(
         'ctr -n k8s.io images rm --sync $(ctr -n k8s.io images ls | grep -F "$(ctr -n k8s.io images ls'
         " | awk '/pause:/{print $3; exit}')\" | cut -d' ' -f1)",
     ),
-    ("", "pause"),
+    ("probe pods", "pause"),
 )
 # verify must name these, and its next steps must repair them.
 REPAIRED = ((WRONG_SERVER,), (WRONG_ADDRESS, LOST_TRAFFIC), (NO_SANDBOX, DEAD_API))

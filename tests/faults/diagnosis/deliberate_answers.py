@@ -20,10 +20,9 @@ from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import Passed, problem_of
 
 KEY = "/etc/kubernetes/pki/sa.key"
-# `site --check` ends with verify only if no host would change, so the first group must change none.
+# `site --check` ends with verify only if no host would change, and only the last group changes one.
 SETTINGS: dict[str, dict[str, Any]] = {
     "objects": {
-        "kube_node_labels": {"example.com/rack": "a"},
         "kube_node_taints": [{"key": "example.com/new", "effect": "PreferNoSchedule"}],
         "kube_control_plane_schedulable": True,
         "kube_control_plane_coredns_replicas": 3,
@@ -34,11 +33,12 @@ SETTINGS: dict[str, dict[str, Any]] = {
     },
     "timers": {"etcd_backup_enabled": True, "etcd_defrag_timer": True, "kube_certificates_renewal_timer": True},
     "hosts": {
+        "kube_node_labels": {"example.com/rack": "a"},
         "kube_host_sysctls": {"net.core.somaxconn": "8192"},
         "kube_host_files": [{"path": "/etc/motd", "content": "A node\n"}],
         "kube_host_firewall": "manage",
         "containerd_config": {"debug": {"level": "warn"}},
-        "containerd_registry_mirrors": {"registry.test": ["https://127.0.0.1:5000"]},
+        "containerd_registry_mirrors": {"registry.test": {"endpoints": ["https://127.0.0.1:5000"]}},
         "kubelet_config": {"maxPods": 100},
         "kubelet_extra_args": ["--v=1"],
         "kube_lb_max_connections": 4000,
@@ -65,7 +65,7 @@ def play(site: Site, label: str, playbook: str, *arguments: str) -> Run:
 
 def unless_refused(run: Run, words: str) -> str:
     """The reason must be on the last screen."""
-    screen = " ".join(" ".join(run.text.splitlines()[-40:]).split())
+    screen = " ".join(" ".join(run.text.partition("CALL BUDGET")[0].splitlines()[-24:]).split())
     return "" if run.status and words in screen else f"expected a refusal with '{words}', found: {screen[-300:]}"
 
 
@@ -84,7 +84,9 @@ def emptied_key(site: Site) -> str:
 
 def previews(site: Site) -> str:
     runs = [play(site, label, "site", "--check", "-e", json.dumps(values)) for label, values in SETTINGS.items()]
-    return "".join(map(problem_of, runs)) or Passed(f"{sum(map(len, SETTINGS.values()))} settings in {len(runs)} runs")
+    *verified, changing_hosts = runs
+    problem = "".join([*map(problem_of, verified), changing_hosts.problem()])
+    return problem or Passed(f"{sum(map(len, SETTINGS.values()))} settings in {len(runs)} runs")
 
 
 def commented(site: Site) -> str:
