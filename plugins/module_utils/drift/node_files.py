@@ -12,6 +12,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from ..common.unchecked import mapping, rows
+from ..common.urls import host_port
 from ..common.yaml_source import load_yaml
 from ..errors import KubeadmError
 from ..host.host import Host
@@ -33,6 +34,7 @@ Generate = Callable[[list[Document]], dict[str, str]]
 CONFIG_MAPS = "/api/v1/namespaces/kube-system/configmaps"
 UNIT_DROP_INS = "/etc/systemd/system/kubelet.service.d"
 MARK = "quorum.kubeadm"
+ENDPOINT = "kubeadm.kubernetes.io/kube-apiserver.advertise-address.endpoint"
 REJECTED = "kubeadm rejects the {} configuration"
 
 
@@ -60,7 +62,10 @@ def as_running(init: Document, cluster: Document, manifests: Mapping[str, str]) 
     if cluster.get("kubernetesVersion") != version and "local" in etcd and ETCD in manifests:
         etcd["local"] = {**etcd["local"], "imageTag": _tag(manifests[ETCD])}
     endpoint = dict(init["localAPIEndpoint"])
-    endpoint["advertiseAddress"] = flag(manifests[API], "advertise-address") or endpoint["advertiseAddress"]
+    # If kubeadm has written the manifest for this address, another one in the flag is a manual edit.
+    written_for = mapping(mapping(mapping(_parsed(manifests[API])).get("metadata")).get("annotations")).get(ENDPOINT)
+    if written_for != host_port(endpoint["advertiseAddress"], endpoint.get("bindPort", 6443)):
+        endpoint["advertiseAddress"] = flag(manifests[API], "advertise-address") or endpoint["advertiseAddress"]
     return [{**init, "localAPIEndpoint": endpoint}, {**cluster, "kubernetesVersion": version, "etcd": etcd}]
 
 

@@ -61,7 +61,9 @@ def pending_addons(cluster: Mapping[str, Any], names: Collection[str], version: 
 
 def check_coredns(cluster: Mapping[str, Any], version: str) -> Iterator[Finding]:
     """kubeadm migrates the Corefile only from an older release. Otherwise the new CoreDNS is never rolled out."""
-    if COREDNS not in outdated_addons(cluster, version):
+    # A downgrade of Kubernetes is refused anyway, and must not get the advice to downgrade CoreDNS.
+    stored = known_version(mapping(cluster.get("cluster_configuration")).get("kubernetesVersion"))
+    if COREDNS not in outdated_addons(cluster, version) or (stored and stored > parse_version(version)):
         return
     image, desired = _image(cluster, COREDNS), parse_version(_versions(version)[COREDNS])
     running = image_version(image)

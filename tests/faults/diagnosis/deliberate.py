@@ -37,7 +37,8 @@ WRONG_ADDRESS = edited(
     *("cp3", "kube-apiserver", r"s/\(--advertise-address=.*\)\.[0-9]*$/\1.99/", ("api service", ".99")),
     manual="set that flag to the node's own address",
 )
-LOST_TRAFFIC = dropped("VXLAN is blocked", "w2", "input", "udp dport 8472", ("pod network", "w2"))
+# The restart of an API server can also cause leader elections, which must be over.
+LOST_TRAFFIC = dropped("VXLAN is blocked", "w2", "input", "udp dport 8472", ("pod network", "w2"), seconds=75)
 NO_SANDBOX = Fault(
     "the sandbox image is gone",
     on(
@@ -86,7 +87,7 @@ def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[Numbered
     # Other campaigns in this lab must not find the add-on in their inventory.
     site.cluster.work /= "deliberate"
     site.minutes, site.programs = operations.MINUTES, str(cilium.helm(site.settings.cache))
-    steps = [
+    steps: numbered_steps.Steps = [
         *deliberate_answers.steps(site),
         *(
             (diagnosis.title(faults), partial(diagnosis.try_faults, site, faults, harmful_advice))

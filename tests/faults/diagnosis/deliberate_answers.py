@@ -38,7 +38,7 @@ SETTINGS: dict[str, dict[str, Any]] = {
         "kube_host_files": [{"path": "/etc/motd", "content": "A node\n"}],
         "kube_host_firewall": "manage",
         "containerd_config": {"debug": {"level": "warn"}},
-        "containerd_registry_mirrors": {"registry.test": {"endpoints": ["https://127.0.0.1:5000"]}},
+        "containerd_registry_mirrors": {"registry.test": {"endpoints": [{"url": "https://127.0.0.1:5000"}]}},
         "kubelet_config": {"maxPods": 100},
         "kubelet_extra_args": ["--v=1"],
         "kube_lb_max_connections": 4000,
