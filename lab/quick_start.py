@@ -42,9 +42,9 @@ def container_settings() -> dict[str, Any]:
     return {name: value for name, value in lab_variables().items() if name not in NOT_NEEDED}
 
 
-def init(settings: Settings, target: Path, kube_version: str, *login: str) -> str:
-    """Run `init` on the three machines, and return its output. login: the options for the user and for sudo."""
-    addresses = ",".join(settings.node(name).address for name in MACHINES)
+def init(settings: Settings, target: Path, kube_version: str, *login: str, addresses: str = "") -> str:
+    """Run `init` on these addresses or the three machines, and return its output. login: further options."""
+    addresses = addresses or ",".join(settings.node(name).address for name in MACHINES)
     # swapoff in a container would turn off this machine's swap. OVERRIDES could not undo init's choice in group_vars.
     given = {"init_dir": str(target), "kube_version": kube_version, "kube_host_swap": "keep"}
     argv: list[str | Path] = [

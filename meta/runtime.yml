@@ -203,6 +203,7 @@ plugin_routing:
     pod_network_info: *shared
     pod_network_node: *shared
     pod_network_removal: *shared
+    port_probe: *shared
     reconcile_step: *shared
     release_files: *shared
     release_images: *shared

@@ -10,6 +10,7 @@ argument_specs:
     position: 0
     changes: >-
       Nothing on any machine. It writes a new directory, and ansible.cfg in the current directory if no such file is in effect.
+      With O(init_add), it adds lines to hosts.yml instead.
     check_mode: Print the proposal, and write nothing.
     notes: A single machine needs a comma after it, or Ansible takes it for the name of a file.
     one_stage: writes only files on the controller
@@ -26,8 +27,17 @@ argument_specs:
         type: str
         default_text: one that all machines share
         metavar: CIDR
+      init_control_planes:
+        description: The machines that become control planes, separated by commas.
+        type: str
+        default_text: three, chosen by group, hostname and size
+        metavar: HOST
+      init_add:
+        description: Add these machines to the inventory in C(-i), instead of writing a new one.
+        type: str
+        metavar: HOST
       kube_vip:
         description: An unused address in the machines' subnet, for the API.
         type: str
-        default_text: local proxies instead
+        default_text: only local proxies
         metavar: ADDRESS

@@ -98,6 +98,8 @@ GUIDES = {
     "backups.md#protect-the-pki": "etcd_backup_recipient etcd_backup_allow_unencrypted_pki",
     "certificates.md#automatic-renewal": "kube_certificates_renewal_timer",
     "certificates.md#kubelet-serving-certificates": "kube_kubelet_serving_certificates kube_node_serving_names",
+    "install.md#cloud-machines": "kube_node_client_address",
+    "security.md#public-addresses": "kube_node_network",
     "configuration.md#containerd-settings-and-node-files": "containerd_config kube_host_files",
     "configuration.md#extra-packages": "kube_host_extra_packages",
     "configuration.md#node-addresses": "kube_node_ip",

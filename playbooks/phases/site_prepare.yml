@@ -115,7 +115,12 @@
     # Ansible forks a worker even to skip a task, but not for `meta`.
     - name: Plan | Stop here unless the run needs more checks
       ansible.builtin.meta: end_play
-      when: not (__schedule.checks_stages or __schedule.dry_run or __schedule.previews_addons or __schedule.checks_control_planes)
+      when: not (__schedule.checks_ports or __schedule.checks_stages or __schedule.dry_run or __schedule.previews_addons
+        or __schedule.checks_control_planes)
+
+    - name: Plan | Check that the network passes the cluster's ports
+      ansible.builtin.include_tasks: ../tasks/site/check_ports.yml
+      when: __schedule.checks_ports
 
     - name: Plan | Check etcd membership changes and monitoring
       ansible.builtin.import_tasks: ../tasks/cluster/check_stages.yml

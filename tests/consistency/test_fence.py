@@ -17,6 +17,7 @@ LOOKS = {
     "address_info",
     "addon_verify", "adopt_info", "ca_rotation_info", "certificate_info", "cluster_info", "cluster_verify",
     "component_files_info", "control_plane_info", "drift_info", "encryption_stored", "endpoint_check",
+    "port_probe",
     "endpoint_info", "etcd_gate", "etcd_info", "host_profile_info", "kubeconfig", "machine_info", "machine_wait",
     "node_health_info", "node_info", "node_plan_info",
     "pod_network_info", "run_lock", "run_module", "snapshot_fetch", "step", "support_info",

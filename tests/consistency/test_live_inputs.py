@@ -15,7 +15,7 @@ PAGE = (ROOT / "docs" / "configuration.md").read_text()
 # Inputs that affect a run, the software or a single node, and are never compared with a running control plane.
 OF_A_RUN = re.compile(
     r"kube_(?:api_via|bundle_dir|ignore_preflight_errors|kubeconfig|receipts|source.*|timeout_factor|version|vip_interface)"
-    r"|kube_node_serving_names"
+    r"|kube_node_serving_names|kube_node_network|kube_node_client_address"
     r"|kube_control_plane_(?:credentials_minutes|timeout|pods_timeout|gate_seconds|allow_downtime)"
 )
 # These apply to whatever is created or upgraded next, and never conflict with what is running.

@@ -53,6 +53,7 @@ EDGE = {
     "host/live_settings",
     "host/lock",
     "host/network_probes",
+    "host/port_probe",
     "kube/https",
     "kube/kubeconfig",
     "kubeadm/host",

@@ -38,7 +38,7 @@ from tests.faults.adoption import (
 )
 from tests.faults.diagnosis import awkward, deliberate, diagnosis, incidents
 from tests.faults.etcd import etcd_truth, external_etcd, snapshot_flips
-from tests.faults.first_use import first_use, quick_start_campaign
+from tests.faults.first_use import cloud, first_use, quick_start_campaign
 from tests.faults.install import colocated, conformance, ordinary, ordinary_cases, reset
 from tests.faults.install.sources import SourceCampaign
 from tests.faults.monitoring import alerts, drills, queries
@@ -382,6 +382,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "local-proxies-move": in_parts(local_proxies_move.MACHINES, 0.0, local_proxies_move.rows),
     "first-use": in_parts(first_use.MACHINES, 0.0, first_use.rows),
     "quick-start": in_parts(quick_start_campaign.MACHINES, 0.0, quick_start_campaign.rows),
+    "cloud": in_parts(cloud.MACHINES, 0.0, cloud.rows),
     "own_ca": under_own_ca,
     "rotate_ca": cas_rotated,
     "adoption": adopted,

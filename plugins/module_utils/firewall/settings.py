@@ -15,6 +15,7 @@ from . import cilium_values, ports
 from .rules import network
 
 CHECK, MANAGE, IGNORE = "check", "manage", "ignore"
+AUTO, PUBLIC, PRIVATE = "auto", "public", "private"
 _PORTS = ("etcd_backup_ssh_port", "kube_bundle_share_port")
 _FLANNEL_PORT = "kube_cni_flannel_port"
 # The variables that are read here.
@@ -22,7 +23,7 @@ NAMES = (
     "kube_host_firewall", "kube_host_firewall_clients", "kube_cni", "kube_cni_flannel_backend",
     "kube_cni_cilium_routing", "kube_cni_cilium_pod_cidr", "kube_cni_calico_backend", "etcd_backup_enabled",
     "etcd_backup_peers", "kube_bundle_file", "kube_bundle_share", "kube_monitor_thanos", "kube_cni_cilium_values",
-    "kube_cni_cilium_l7", "kube_proxy", *_PORTS, _FLANNEL_PORT,
+    "kube_cni_cilium_l7", "kube_proxy", "kube_node_network", "kube_control_plane_etcd_external", *_PORTS, _FLANNEL_PORT,
 )  # fmt: skip
 # By pod network: the variable that selects its backend, and the features that each backend needs.
 # Cilium's features depend on its Helm values.
@@ -54,6 +55,10 @@ class FirewallSettings:
     kube_proxy: bool = True
     # Whether Cilium runs the portmap plugin, without which it implements hostPort only in place of kube-proxy.
     portmap: bool = False
+    # The value of kube_node_network.
+    network: str = AUTO
+    # Whether etcd runs on machines outside the inventory.
+    foreign_etcd: bool = False
 
 
 def _value(values: Mapping[str, Any], name: str, reader: read.Reader, default: Any) -> Any:
@@ -142,4 +147,6 @@ def parse_settings(values: Mapping[str, Any]) -> FirewallSettings:
         underlay=6 if cilium_values.value_at(chart, "underlayProtocol") == "ipv6" else 4,
         kube_proxy=_value(values, "kube_proxy", read.truth, values.get("kube_cni") != "cilium"),
         portmap=cilium_values.value_at(chart, "cni.chainingMode") == "portmap",
+        network=_value(values, "kube_node_network", read.choice(AUTO, PUBLIC, PRIVATE), AUTO),
+        foreign_etcd=bool(values.get("kube_control_plane_etcd_external")),
     )

@@ -167,6 +167,8 @@ def read_os(host: Host) -> dict[str, Any]:
         "name": release.get("PRETTY_NAME", ""),
         "family": os_family(release),
         "arch": kernel.machine,
+        # A 32-bit system can run on a 64-bit kernel.
+        "bits": 8 * ctypes.sizeof(ctypes.c_void_p),
         "kernel": kernel.release,
     }
 

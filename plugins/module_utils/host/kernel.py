@@ -59,7 +59,7 @@ FEATURE_PATHS = {
     "ip_tables": "/proc/net/ip_tables_names",
     "ip_vs": "/proc/sys/net/ipv4/vs",
 }
-FEATURES = ("overlay", "br_netfilter", "vxlan", "nf_conntrack", "ip_tables", "nf_tables", "ip_vs")
+FEATURES = ("overlay", "br_netfilter", "vxlan", "wireguard", "nf_conntrack", "ip_tables", "nf_tables", "ip_vs")
 SYSCTLS = (
     "net.ipv4.ip_forward",
     "net.ipv6.conf.all.forwarding",

@@ -58,6 +58,7 @@ def parse_addresses(text: str) -> tuple[list[dict[str, Any]], dict[str, str]]:
                 family = 6 if entry.get("family") == "inet6" else 4
                 prefix = int(entry.get("prefixlen", 0))
                 row = {"interface": name, "address": entry["local"], "prefix": prefix, "family": family}
+                row |= {flag: True for flag in ("dynamic", "temporary", "deprecated") if entry.get(flag)}
                 addresses.append({**row, "mtu": int(link["mtu"])} if "mtu" in link else row)
     return addresses, macs
 

@@ -53,6 +53,8 @@ def system(context: PreflightContext) -> Iterator[Finding]:
             yield fatal(
                 host.name, "arch", f"the {node.arch} architecture is not supported", f"Use {' or '.join(ARCHITECTURES)}"
             )
+        elif node.is_32_bit:
+            yield fatal(host.name, "arch", "it runs a 32-bit system on a 64-bit kernel", "Install the 64-bit edition")
         if node.init and node.init != "systemd":
             yield fatal(host.name, "init", f"the init system is {node.init}", "Use a distribution with systemd")
 

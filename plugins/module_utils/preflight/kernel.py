@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Shell
+from ..firewall import ports
 from ..host.kernel import EXTRA_MODULES, XTABLES
 from ..site.facts import NodeInfo
 from ..site.inputs import HostInputs
@@ -18,6 +19,10 @@ from .context import Check, PreflightContext
 
 CHECK, SYSTEM_CHECK = "kernel", "SystemVerification"
 # The kube_host role loads these.
+TUNNEL_MODULES = {
+    **dict.fromkeys((ports.VXLAN, ports.CILIUM_POOL, ports.CALICO_VXLAN), "vxlan"),
+    **dict.fromkeys((ports.WIREGUARD, ports.CILIUM_WIREGUARD), "wireguard"),
+}
 HOST_MODULES = ("overlay", "br_netfilter", "nf_conntrack")
 POD_NETWORKS = ("flannel", "cilium", "calico")
 # The first version that rejects cgroup v1 by default.
@@ -118,7 +123,12 @@ def modules_step(host: str, node: NodeInfo) -> str:
 def _required_features(context: PreflightContext, host: HostInputs) -> tuple[str, ...]:
     if not host.is_kubernetes:
         return HOST_MODULES
-    return (*HOST_MODULES, "ip_tables_or_nft", *(["vxlan"] if context.inputs.cni in POD_NETWORKS else []))
+    features = host.firewall.features if context.inputs.cni in POD_NETWORKS else ()
+    return (
+        *HOST_MODULES,
+        "ip_tables_or_nft",
+        *sorted({TUNNEL_MODULES[name] for name in features if name in TUNNEL_MODULES}),
+    )
 
 
 def _missing_xtables(node: NodeInfo) -> list[str]:

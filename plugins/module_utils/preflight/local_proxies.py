@@ -168,7 +168,12 @@ def _record_problems(context: PreflightContext) -> Iterator[str]:
     resolved, owned = set(context.inputs.endpoint_addresses), {}
     for host in context.inputs.members(CONTROL_PLANE):
         entries = context.nodes[host.name].addresses if host.name in context.nodes else ()
-        owned[host.name] = {host.node_ip, host.second_ip, *(one.address for one in entries if one.interface != "lo")}
+        owned[host.name] = {
+            host.node_ip,
+            host.second_ip,
+            host.client_address,
+            *(one.address for one in entries if one.interface != "lo"),
+        }
     if not resolved:
         yield "does not resolve"
     elif missing := [name for name, addresses in owned.items() if addresses.isdisjoint(resolved)]:

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ..common.findings import FATAL, Finding
@@ -27,12 +27,14 @@ from . import kernel as preflight_kernel
 from . import local_proxies as preflight_local_proxies
 from . import network as preflight_network
 from . import proxies as preflight_proxies
+from . import public_addresses as preflight_public
 from . import running_cluster as preflight_running_cluster
 from . import software as preflight_software
 from .addons import addon_ports, check_addons
 from .adoption import check_health
 from .calico import check_calico
 from .capacity import check_coredns_fits
+from .connections import Probe, plan_probes
 from .context import PreflightContext
 from .forecast import after_removal
 from .ignored_files import check_ignored_files
@@ -48,6 +50,7 @@ CHECKS = (
     *preflight_families.CHECKS,
     *preflight_network.CHECKS,
     *preflight_firewall.CHECKS,
+    *preflight_public.CHECKS,
     *preflight_hosts.CHECKS,
     *preflight_kernel.CHECKS,
     *preflight_software.CHECKS,
@@ -68,6 +71,8 @@ class PreflightResult:
     findings: tuple[Finding, ...]
     # The firewall openings that this run applies, by host.
     openings: Mapping[str, list[dict[str, Any]]]
+    # The connections to test, by source.
+    probes: Mapping[str, list[Probe]] = field(default_factory=dict)
 
     @property
     def fatal(self) -> tuple[Finding, ...]:
@@ -135,7 +140,7 @@ def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping
     if raw_inputs.get("adopting"):
         machines = {host.name for host, _node in context.etcd_machines()}
         every = {finding for finding in every if not (finding.host in machines and finding.check in MEMBER_CHECKS)}
-    return PreflightResult(inputs, plan, tuple(sorted({*every, *others}, key=_order)), openings)
+    return PreflightResult(inputs, plan, tuple(sorted({*every, *others}, key=_order)), openings, plan_probes(context))
 
 
 def find(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping[str, Any]]) -> list[Finding]:

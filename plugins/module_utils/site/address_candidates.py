@@ -28,6 +28,13 @@ class Candidate:
     interface: str
     address: str
     prefix: int
+    # Whether it expires unless DHCP or a router advertisement renews it.
+    is_dynamic: bool = False
+
+    @property
+    def is_leased(self) -> bool:
+        """An IPv6 address with a subnet comes from SLAAC, which derives the same one every time."""
+        return self.is_dynamic and (self.network.version == 4 or not self.has_subnet)
 
     @property
     def network(self) -> Network:
@@ -49,7 +56,7 @@ def _is_routable(candidate: Candidate) -> bool:
 def _is_floating(candidate: Candidate, others: Iterable[Candidate]) -> bool:
     """keepalived and kube-vip add a VIP without a subnet. Some clouds assign a machine's only address that way."""
     version = candidate.network.version
-    return not candidate.has_subnet and any(
+    return not (candidate.has_subnet or candidate.is_dynamic) and any(
         other.has_subnet and (other.interface, other.network.version) == (candidate.interface, version)
         for other in others
     )
@@ -57,7 +64,10 @@ def _is_floating(candidate: Candidate, others: Iterable[Candidate]) -> bool:
 
 def candidates(rows: Iterable[Mapping[str, Any]], vips: Collection[str] = ()) -> list[Candidate]:
     """The plausible addresses of both IP families. rows: `addresses` of node_info. vips: never returned."""
-    found = [Candidate(str(row["interface"]), str(row["address"]), int(row["prefix"])) for row in rows]
+    lasting = [row for row in rows if not (row.get("temporary") or row.get("deprecated"))]
+    found = [
+        Candidate(str(row["interface"]), str(row["address"]), int(row["prefix"]), "dynamic" in row) for row in lasting
+    ]
     routable = [candidate for candidate in found if _is_routable(candidate)]
     return [one for one in routable if one.address not in vips and not _is_floating(one, routable)]
 

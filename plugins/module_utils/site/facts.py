@@ -167,6 +167,7 @@ class NodeInfo:
     os_version: str = ""
     os_base: BaseRelease = field(default_factory=BaseRelease)
     arch: str = ""
+    is_32_bit: bool = False
     cpu_count: int | None = None
     # The x86-64 microarchitecture level.
     cpu_level: int | None = None
@@ -347,6 +348,7 @@ def parse_node_info(name: str, raw: Mapping[str, Any]) -> NodeInfo:
         os_version=read.text(system.get("version")),
         os_base=base_release(system),
         arch=read.text(system.get("arch")),
+        is_32_bit=system.get("bits") == 32,
         cpu_level=read.number(raw.get("cpu_level")),
         cpu_count=read.number(raw.get("cpu_count")) or None,
         memory_mib=read.number(raw.get("memory_mib")) or None,

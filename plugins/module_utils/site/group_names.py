@@ -9,7 +9,7 @@ import difflib
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from ..common.addresses import is_address
+from ..common.addresses import LOOPBACKS, is_address
 from ..common.findings import Finding, fatal, warning
 from ..common.text_tables import host_list
 from ..errors import InputError
@@ -87,6 +87,9 @@ def check_group_names(groups: Groups) -> list[Finding]:
     for group in misnamed_groups(groups):
         level = warning if groups.get(group.meant) else fatal
         findings.append(level("", "groups", str(group), f"Rename the group {group.name} to {group.meant}"))
+    if ungrouped := [str(host) for host in groups.get("ungrouped") or () if host not in ("localhost", *LOOPBACKS)]:
+        step = f"To make them nodes, add them to {WORKERS}. Otherwise put them in a group of your own"
+        findings.append(warning("", "groups", f"hosts in no group are left alone: {host_list(ungrouped)}", step))
     return findings
 
 

@@ -71,6 +71,9 @@ class HostInputs:
     ignored_checks: Sequence[str] | None = None
     # The paths in kube_host_files.
     user_files: Sequence[str] = ()
+    # kube_node_client_address and kube_control_plane_cert_sans.
+    client_address: str = ""
+    cert_sans: Sequence[str] = ()
 
     @property
     def is_kubernetes(self) -> bool:
@@ -195,6 +198,7 @@ CLUSTER: dict[str, tuple[read.Reader, Any]] = {
     "kube_ignore_preflight_errors": (read.names, []),
 }
 HOST: dict[str, tuple[read.Reader, Any]] = {
+    "kube_node_client_address": (read.optional(read.address_or_name), ""),
     "kube_node_labels": (read.labels, {}),
     "kube_node_taints": (read.taints, []),
     "kube_host_swap": (RULES["swap"], ""),
@@ -291,6 +295,8 @@ def _host(name: str, raw: Mapping[str, Any], findings: list[Finding]) -> HostInp
         inputs=str(raw.get("inputs") or ""),
         firewall=parse_firewall_settings(raw.get("firewall") or {}),
         swap=parsed["kube_host_swap"],
+        client_address=str(parsed["kube_node_client_address"]),
+        cert_sans=tuple(raw.get("cert_sans") or ()),
         user_files=tuple(raw.get("user_files") or ()),
         kubelet_config=node_config(raw.get("kubelet_config"), raw.get("kubelet_extra_args")),
         ignored_checks=parsed["kube_ignore_preflight_errors"],

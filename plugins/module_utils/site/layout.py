@@ -154,6 +154,11 @@ def _local_proxies(given: Mapping[str, Any], control_planes: list[str], workers:
     return https_url(local_proxy.ADDRESS, port), list(hosts)
 
 
+def _client_urls(control_planes: list[str], variables: Variables, port: int) -> dict[str, str]:
+    addresses = {name: variables(name).get("kube_node_client_address") for name in control_planes}
+    return {name: https_url(str(address), port) for name, address in addresses.items() if address}
+
+
 def make_layout(groups: Mapping[str, Sequence[str]], variables: Variables, given: Mapping[str, Any]) -> ClusterLayout:
     """variables: returns the variables of a host. given: the options of the step cluster_layout."""
     leaving, etcd_leaving = leaving_hosts(given)
@@ -217,7 +222,7 @@ def make_layout(groups: Mapping[str, Sequence[str]], variables: Variables, given
         known_urls=list(dict.fromkeys([*api_urls, *([f"https://{endpoint}"] if endpoint else [])])),
         client_servers={
             "endpoint": f"https://{endpoint}" if endpoint else vip_url,
-            "control_planes": control_plane_urls,
+            "control_planes": control_plane_urls | _client_urls(control_planes, variables, bind_port),
             "local_proxy": bool(proxy_url),
         },
         etcd_urls=etcd_urls,

@@ -137,6 +137,8 @@ LAYERS = (
     Layer("dns", (), ("upstream dns", "add-on proofs")),
     Layer("search domains", (), ("upstream dns",)),
     Layer("upstream dns"),
+    Layer("network policies"),
+    Layer("exposure"),
     Layer("kubelet api"),
     Layer("add-ons"),
     # No other failure deletes a Service.

@@ -17,6 +17,7 @@ from . import control_plane, system_pods
 from .checks import SHORT_PATIENCE_SECONDS, ExpectedCluster
 from .cloud import blocks_dns
 from .dns import PODS, check_forwarding
+from .network_policies import check_policies
 from .node_conditions import check_capacity, check_conditions
 from .nodes import lacks_network
 from .repairs import AGENTS
@@ -76,6 +77,7 @@ def _check_system_pods(
         elif daemon_set and agent != "kube-proxy":
             yield from system_pods.check_cni_config(agent, nodes)
     yield from system_pods.check_daemon_sets(agents, expected)
+    yield from check_policies(api, agents)
     deployment, pods = api.find(COREDNS), api.list(PODS)
     yield from system_pods.check_dns_objects(deployment, api.find(DNS_SERVICE), expected)
     awaits_network = not expected.pod_network and any(lacks_network(node.reason) for node in nodes)

@@ -29,6 +29,7 @@ READS = {
     "machine_info",
     "node_health_info",
     "node_plan_info",
+    "port_probe",
     "support_info",
     "thanos_bucket",
     "thanos_info",

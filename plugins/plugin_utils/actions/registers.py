@@ -35,6 +35,10 @@ HOST_CHANGES = (
 
 INIT_LOGIN = "__init_login"
 
+PORTS_SENT = "__ports_sent"
+PORTS_EXPECTED = "__ports_expected"
+PORTS_CAPTURED = "__ports_captured"
+
 ADOPTION_SURVEY = "__adopt_survey"
 ADOPTED_BALANCER = "__adopt_balancer"
 

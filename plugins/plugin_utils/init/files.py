@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Write the inventory directory and ansible.cfg. Nothing that exists is ever replaced."""
+"""Write the inventory directory and ansible.cfg. Only init_add edits a file that exists."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ import os
 import shlex
 import stat
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Playbook, Rerun
@@ -37,7 +37,16 @@ def require_unused(directory: str) -> None:
         raise _unwritable(directory, exc) from exc
     step = NextStep("Choose another directory: ", Rerun(init_dir="PATH"))
     if (path / "hosts.yml").exists():
-        step = NextStep(step, OR, ". To use that inventory, run ", Playbook("site", inventory=[directory]))
+        add = Playbook("init", inventory=[directory], init_add="HOST")
+        step = NextStep(
+            step,
+            OR,
+            ". To add a machine, run ",
+            add,
+            OR,
+            ". To use that inventory, run ",
+            Playbook("site", inventory=[directory]),
+        )
     raise RefusedError(
         "init never overwrites an inventory. Nothing was written", where=directory, found="it exists", next_step=step
     )
@@ -57,6 +66,18 @@ def write_inventory(directory: str, files: Mapping[str, str]) -> None:
     except OSError as exc:
         require_unused(directory)
         raise _unwritable(directory, exc) from exc
+
+
+def edit_hosts_file(path: str, edit: Callable[[str], str], *, effects: bool) -> None:
+    """The file keeps its mode and its line endings, and a link to it stays a link."""
+    real = Path(path).resolve()
+    try:
+        edited = edit(real.read_bytes().decode("utf-8", "surrogateescape"))
+        if effects:
+            write_file(str(real), edited, stat.S_IMODE(real.stat().st_mode))
+    except OSError as exc:
+        step = "Add the machines above yourself"
+        raise InputError("The inventory cannot be edited", where=path, found=str(exc.strerror), next_step=step) from exc
 
 
 def provide_configuration(in_effect: str, *, is_recommended: bool, effects: bool) -> list[str]:

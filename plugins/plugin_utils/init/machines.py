@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -22,10 +23,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
     NextStep,
     Playbook,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.hosts import KUBEADM_CPUS, KUBEADM_MEMORY_MIB
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.running_cluster import LONGEST_NAME
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import NodeInfo, parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.foreign import PAGE, ForeignHost, find_foreign
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.group_names import misnamed_groups
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import CONTROL_PLANE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import (
     BALANCERS,
@@ -51,6 +55,10 @@ class InspectedMachine:
     login: Login
     # The result of node_info.
     result: Mapping[str, Any]
+    # Its addresses at which the probe of another machine has not arrived.
+    unreached: Sequence[str] = ()
+    # The addresses of `target` on the controller, if that is a DNS name.
+    resolved: Sequence[str] = ()
 
     @cached_property
     def node(self) -> NodeInfo:
@@ -104,7 +112,7 @@ def existing_clusters(machines: Sequence[InspectedMachine]) -> Iterator[Finding]
         elif node.kubernetes.has_kubelet_conf or node.kubernetes.marker:
             found = "it belongs to a cluster that quorum.kubeadm has set up, and init is for new clusters"
             step = NextStep(
-                Manual("Keep using the inventory of that cluster, and add new machines to it (docs/nodes.md)"),
+                Manual("Keep using the inventory of that cluster, and add new machines to it with init_add"),
                 OR,
                 ". Otherwise leave it out of -i",
             )
@@ -133,11 +141,11 @@ def _name_choices(machine: InspectedMachine, hostnames: Mapping[str, int]) -> It
     yield "", f"numbered, because {why}"
 
 
-def choose_names(machines: Sequence[InspectedMachine]) -> dict[str, tuple[str, str]]:
+def choose_names(machines: Sequence[InspectedMachine], used: Sequence[str] = ()) -> dict[str, tuple[str, str]]:
     """The Node name of each machine, and the reason."""
-    hostnames = Counter(_node_name(machine.node.hostname) for machine in machines)
+    hostnames = Counter(_node_name(machine.node.hostname) for machine in machines) + Counter(used)
     chosen: dict[str, tuple[str, str]] = {}
-    taken = {""}
+    taken = {"", *used}
     for machine in machines:
         choices = list(_name_choices(machine, hostnames))
         chosen[machine.typed] = next((choice for choice in choices if choice[0] not in taken), choices[-1])
@@ -149,28 +157,73 @@ def choose_names(machines: Sequence[InspectedMachine]) -> dict[str, tuple[str, s
     return chosen
 
 
-def _control_plane_reason(planes: int, machines: int) -> str:
-    if planes == 3:
-        return "Three control planes tolerate the loss of one. These are the first machines that are large enough."
-    second = "A second would tolerate no failure either, because etcd needs a majority. " if machines == 2 else ""
-    return f"One control plane. {second}High availability needs three."
+def groups_meant(groups: Mapping[str, Sequence[str]]) -> dict[str, set[str]]:
+    """The cluster's groups, with the hosts of groups such as `masters`. A group of all hosts is no evidence."""
+    meant = {name: set(groups.get(name, ())) for name in GROUPS}
+    for group in misnamed_groups(groups):
+        if group.meant in (PLANES, WORKERS) and len(group.hosts) < len(groups["all"]):
+            meant[group.meant].update(group.hosts)
+    return meant
 
 
-def choose_roles(machines: Sequence[InspectedMachine], *, serves_vip: bool) -> dict[str, tuple[list[str], str]]:
+def select_machines(machines: Sequence[InspectedMachine], names: Sequence[str]) -> list[str]:
+    """names: the option init_control_planes."""
+    selected = []
+    for name in names:
+        matches = [one.typed for one in machines if name in (one.typed, one.target, one.node.hostname)]
+        if len(matches) != 1:
+            step = f"Name each control plane as you did the machine: {host_list([one.typed for one in machines])}"
+            raise InputError(
+                "This is not exactly one of the machines", where="init_control_planes", found=name, next_step=step
+            )
+        selected += matches
+    return list(dict.fromkeys(selected))
+
+
+def _choose_control_planes(nodes: Sequence[InspectedMachine]) -> tuple[list[str], str]:
+    is_dedicated = len(nodes) > FEW_MACHINES
+
+    def rank(machine: InspectedMachine) -> tuple[int, ...]:
+        words = re.findall(r"[a-z]+", machine.node.hostname.partition(".")[0].lower())
+        has_role_name = not {"master", "control", "controlplane", "cp"}.isdisjoint(words)
+        # Machines of one type differ by a few MiB.
+        size = (machine.node.cpu_count or 0, round((machine.node.memory_mib or 0) / 1024)) if is_dedicated else ()
+        return bool(machine.groups), not machine.fits_control_plane, not has_role_name, "worker" in words, *size
+
+    ranked, fitting = [one.typed for one in sorted(nodes, key=rank)], sum(one.fits_control_plane for one in nodes)
+    change = "The option init_control_planes selects others."
+    if fitting >= 3:
+        order = "by the smallest size that fits" if is_dedicated else "in your order among those that are large enough"
+        return ranked[
+            :3
+        ], f"Three control planes tolerate the loss of one. They are chosen by hostname, then {order}. {change}"
+    if len(nodes) >= 3:
+        size = f"{KUBEADM_CPUS} CPUs and {KUBEADM_MEMORY_MIB} MiB"
+        return ranked[:1], f"One control plane. High availability needs three machines with {size}. {change}"
+    second = "A second would tolerate no failure either, because etcd needs a majority. " if len(nodes) == 2 else ""
+    return ranked[:1], f"One control plane. {second}High availability needs three."
+
+
+def choose_roles(
+    machines: Sequence[InspectedMachine], control_planes: Sequence[str] = (), *, serves_vip: bool
+) -> dict[str, tuple[list[str], str]]:
     """The members of each group, and the reason. The groups of the user's inventory are kept."""
     given = {group: [machine.typed for machine in machines if group in machine.groups] for group in GROUPS}
     roles = {group: (members, "As in your inventory.") for group, members in given.items() if members}
-    if PLANES not in roles:
-        nodes = [machine for machine in machines if not machine.groups or WORKERS in machine.groups] or list(machines)
-        ranked = sorted(nodes, key=lambda machine: (bool(machine.groups), not machine.fits_control_plane))
-        planes = [machine.typed for machine in ranked[: 3 if len(nodes) >= 3 else 1]]
-        roles[PLANES] = planes, _control_plane_reason(len(planes), len(nodes))
+    if PLANES not in roles or control_planes:
+        nodes = [one for one in machines if not one.groups or {PLANES, WORKERS}.intersection(one.groups)] or list(
+            machines
+        )
+        selected = select_machines(machines, control_planes)
+        roles[PLANES] = (selected, "As in init_control_planes.") if selected else _choose_control_planes(nodes)
         workers = [machine.typed for machine in nodes]
-        if len(nodes) <= FEW_MACHINES:
+        others = [name for name in workers if name not in roles[PLANES][0]]
+        if len(nodes) <= FEW_MACHINES or not others:
             roles[WORKERS] = workers, "With so few machines, the control planes also run workloads."
         else:
-            others = [name for name in workers if name not in planes]
             roles[WORKERS] = others, "The other machines run the workloads, which then cannot slow down etcd."
+    elif ungrouped := [machine.typed for machine in machines if not machine.groups]:
+        roles[WORKERS] = [*given[WORKERS], *ungrouped], "The machines that have no other role in your inventory."
     roles.setdefault(WORKERS, (roles[PLANES][0], "There are no workers, so the control planes run the workloads."))
     if serves_vip and BALANCERS not in roles:
         roles[BALANCERS] = roles[PLANES][0], "The control planes serve kube_vip, so it needs no other machines."

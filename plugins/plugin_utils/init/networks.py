@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import ipaddress
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
@@ -19,15 +20,20 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.connections import Probe
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.address_candidates import (
     Candidate,
     candidates,
     without_duplicates,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.exposure import is_public
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.machines import InspectedMachine
 
 # VirtualBox and QEMU give every machine this address, behind its own NAT.
 EMULATED_NAT = "10.0.2.15"
+VPN_INTERFACE = re.compile(r"tailscale|wg|wt\d|zt|tun|nebula")
+ROUTED = "the address at which SSH arrives, or that of its default route"
+KUBELET_PORT = 10250
 POD_CIDR, SERVICE_CIDR = "kube_pod_cidr", "kube_service_cidr"
 USUAL = {
     (POD_CIDR, 4): "10.244.0.0/16",
@@ -49,6 +55,22 @@ class ChosenNetwork:
     # Each machine's address, by its name in this run.
     addresses: Mapping[str, Candidate]
     reason: str
+
+
+@dataclass(frozen=True)
+class NetworkOption:
+    addresses: Mapping[str, Candidate]
+    # None if the addresses share no subnet or route.
+    network: Network | None = None
+
+    @property
+    def cidr(self) -> Network:
+        """The value of init_network that selects these addresses."""
+        addresses = [parse_address(one.address) for one in self.addresses.values()]
+        network = self.network or ipaddress.ip_network(addresses[0])
+        while not all(address in network for address in addresses):
+            network = network.supernet()
+        return network
 
 
 def _own_addresses(machines: Sequence[InspectedMachine]) -> dict[str, list[Candidate]]:
@@ -85,36 +107,69 @@ def _shared_networks(machines: Sequence[InspectedMachine], own: Mapping[str, Seq
     return sorted(shared, key=lambda network: (network.num_addresses == 1, -network.prefixlen, str(network)))
 
 
-def _best_shared(
-    machines: Sequence[InspectedMachine], own: Mapping[str, Sequence[Candidate]], vip: Address | None
-) -> ChosenNetwork | None:
-    def merits(network: Network) -> tuple[bool, bool, bool, bool]:
-        chosen = _inside(own, network)
-        has_ssh = all(chosen[machine.typed].address == _ssh_address(machine) for machine in machines)
-        # A private address next to a public one serves the provider, for example for floating addresses.
-        shares_interface = any(
-            other.interface == one.interface and not other.network.is_private
-            for name, one in chosen.items()
-            for other in own[name]
-        )
-        # A single machine has no traffic to keep private.
-        is_private = network.is_private and len(machines) > 1
-        return bool(vip and vip in network), is_private, has_ssh, not shares_interface
+def _options(machines: Sequence[InspectedMachine], own: Mapping[str, Sequence[Candidate]]) -> list[NetworkOption]:
+    """The shared networks, and the addresses at which SSH arrives. Several routes may lead to the same addresses."""
+    options = [NetworkOption(_inside(own, network), network) for network in _shared_networks(machines, own)]
+    routed = {machine.typed: one for machine in machines if (one := _routed_address(machine, own[machine.typed]))}
+    options += [NetworkOption(routed)] if len(routed) == len(machines) else []
+    distinct: dict[tuple[Candidate, ...], NetworkOption] = {}
+    for option in options:
+        distinct.setdefault(tuple(option.addresses.values()), option)
+    return list(distinct.values())
 
-    shared = _shared_networks(machines, own)
-    if not shared:
-        return None
-    best = max(shared, key=merits)
-    chosen = _inside(own, best)
-    # Several routes may lead to the same addresses.
-    distinct = {tuple(_inside(own, network).values()): str(network) for network in reversed(shared)}
-    others = sorted(name for found, name in distinct.items() if found != tuple(chosen.values()))
+
+def _of_family(machines: Sequence[InspectedMachine], family: int) -> dict[str, list[Candidate]]:
+    every = _own_addresses(machines)
+    return {name: [one for one in ones if one.network.version == family] for name, ones in every.items()}
+
+
+def network_probes(machines: Sequence[InspectedMachine]) -> dict[str, list[Probe]]:
+    """If there is a choice, each machine probes the next one in every network. Separate sites can share a subnet."""
+    probes: dict[str, list[Probe]] = {}
+    for family in (4, 6) if len(machines) > 1 else ():
+        options = _options(machines, _of_family(machines, family))
+        for option in options if len(options) > 1 else ():
+            names = list(option.addresses)
+            for source, target in zip(names, [*names[1:], names[0]], strict=True):
+                probe = {"source": source, "target": target, "address": option.addresses[target].address}
+                probes.setdefault(source, []).append({**probe, "protocol": "tcp", "port": KUBELET_PORT})
+    return probes
+
+
+def _merits(option: NetworkOption, machines: Sequence[InspectedMachine], vip: Address | None) -> dict[str, bool]:
+    """The most important one comes first."""
+    chosen = [(machine, option.addresses[machine.typed]) for machine in machines]
+    has_ssh = all(one.address == _ssh_address(machine) for machine, one in chosen)
+    # A private subnet is faster than a mesh VPN on top of it.
+    is_mesh = not option.network and any(VPN_INTERFACE.match(one.interface) for _machine, one in chosen)
+    # A private address next to a public one serves the provider, for example for floating addresses.
+    shares_interface = any(
+        other.interface == one.interface and is_public(other.address) and other.network.version == one.network.version
+        for machine, one in chosen
+        for other in machine.node.addresses
+    )
+    return {
+        "it contains kube_vip": bool(vip and option.network and vip in option.network),
+        "the machines reach each other there": all(one.address not in machine.unreached for machine, one in chosen),
+        # A single machine has no traffic to keep private.
+        "it is private": len(machines) > 1 and not any(is_public(one.address) for _machine, one in chosen),
+        "SSH arrives there": has_ssh and not is_mesh,
+        "it has its own interface": not shares_interface,
+    }
+
+
+def _best(options: Sequence[NetworkOption], machines: Sequence[InspectedMachine], vip: Address | None) -> ChosenNetwork:
+    best, *others = sorted(options, key=lambda option: list(_merits(option, machines, vip).values()), reverse=True)
     if not others:
-        return ChosenNetwork(chosen, f"{best} is the only network that all machines are in.")
-    words = ("it contains kube_vip", "it is private", "SSH arrives there")
-    why = " and ".join(text for text, applies in zip(words, merits(best)) if applies) or "it comes first"
-    change = f"The option init_network selects another: {' or '.join(others[:3])}."
-    return ChosenNetwork(chosen, f"Of the networks that all machines are in, {best} is used, because {why}. {change}")
+        only = f"{best.network} is the only network that all machines are in."
+        return ChosenNetwork(
+            best.addresses, only if best.network else f"The machines share no subnet, so each uses {ROUTED}."
+        )
+    rival = _merits(others[0], machines, vip)
+    reasons = [merit for merit, applies in _merits(best, machines, vip).items() if applies and not rival[merit]]
+    choice = f"{best.network} is used" if best.network else f"Each machine uses {ROUTED}"
+    change = f"The option init_network selects another: {' or '.join(str(one.cidr) for one in others[:3])}."
+    return ChosenNetwork(best.addresses, f"{choice}, because {next(iter(reasons), 'it comes first')}. {change}")
 
 
 def _routed_address(machine: InspectedMachine, own: Sequence[Candidate]) -> Candidate | None:
@@ -138,16 +193,24 @@ def choose_network(
         if missing := [name for name in every if name not in chosen]:
             raise _undecided(missing, every, f"A machine has no address in init_network {wanted}")
         return ChosenNetwork(chosen, f"They are in {wanted}, the init_network that you gave.")
-    own = {name: [one for one in ones if one.network.version == family] for name, ones in every.items()}
-    if shared := _best_shared(machines, own, vip):
-        return shared
-    routed = {machine.typed: one for machine in machines if (one := _routed_address(machine, own[machine.typed]))}
-    if missing := [name for name in every if name not in routed]:
-        raise _undecided(missing, every, f"The machines share no IPv{family} network, and an address is unclear")
-    reason = (
-        "The machines share no subnet, so each uses the address at which SSH arrives, or that of its default route."
-    )
-    return ChosenNetwork(routed, reason)
+    own = _of_family(machines, family)
+    if options := _options(machines, own):
+        return _best(options, machines, vip)
+    missing = [machine.typed for machine in machines if not _routed_address(machine, own[machine.typed])]
+    raise _undecided(missing, every, f"The machines share no IPv{family} network, and an address is unclear")
+
+
+def join_network(machine: InspectedMachine, cluster: Sequence[str]) -> Candidate:
+    """The machine's address in the network of a running cluster. cluster: the addresses of its nodes."""
+    addresses = [parse_address(address) for address in cluster]
+    own = _of_family([machine], addresses[0].version)
+    for network in _shared_networks([machine], own):
+        if any(address in network for address in addresses):
+            return _inside(own, network)[machine.typed]
+    alike = [one for one in own[machine.typed] if is_public(one.address) == is_public(cluster[0])]
+    if routed := _routed_address(machine, alike):
+        return routed
+    raise _undecided([machine.typed], own, f"The machine is not in the network of the cluster, which has {cluster[0]}")
 
 
 def second_address(machine: InspectedMachine, first: Candidate) -> list[str]:

@@ -6,18 +6,31 @@
 from __future__ import annotations
 
 import ipaddress
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from pathlib import PurePath
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import validators as read
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import Network, first
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import (
+    LOOPBACKS,
+    Network,
+    first,
+    is_address,
+    split,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, warning
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import SetVariable
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
+from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import AUTO
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.address_candidates import Candidate
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.component_checks import ANONYMOUS_PATHS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.exposure import is_public
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import COLOCATED_API_PORT
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS, MONITORS, PLANES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS, MONITORS, PLANES, WORKERS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init import networks
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.given import parse_vip
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.login import SYSTEM_PYTHON
@@ -27,9 +40,10 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.machines impor
     choose_roles,
 )
 
+CERT_SANS = "kube_control_plane_cert_sans"
 GIVEN = "You gave this value."
 # These stay with their host, even if there is only one.
-PER_HOST = ("ansible_host", "kube_node_ip")
+PER_HOST = ("ansible_host", "kube_node_ip", "kube_node_client_address")
 
 
 @dataclass(frozen=True)
@@ -75,8 +89,12 @@ class Proposal:
         }
 
 
-def _connection(proposal: Proposal) -> None:
+def choose_connection(proposal: Proposal) -> None:
+    """The user's variables come first, so that no other choice replaces them."""
     for host, machine in proposal.machines.items():
+        proposal.choose("ansible_host", machine.target, GIVEN, [host])
+        for variable, value in machine.variables.items():
+            proposal.choose(variable, value, GIVEN, [host])
         login = machine.login
         if not login.is_root:
             password = " sudo asks for a password, so run every playbook with -K." if login.needs_password else ""
@@ -93,7 +111,11 @@ def _endpoint(proposal: Proposal) -> None:
             "Each node reaches the API servers through its own proxy."
         )
         proposal.choose("kube_local_proxy", True, reason)
-    elif set(planes) & set(balancers):
+        return
+    if not proposal.machines[planes[0]].node.interface_with(str(parse_vip(proposal.cluster["kube_vip"]))):
+        reason = "Only clients use kube_vip. Each node reaches the API servers through its own proxy."
+        proposal.choose("kube_local_proxy", True, reason)
+    if set(planes) & set(balancers):
         proposal.choose(
             "kube_api_port", COLOCATED_API_PORT, "HAProxy shares its machines with the API servers on 6443."
         )
@@ -135,10 +157,75 @@ def _addresses(proposal: Proposal, families: Sequence[int], wanted: Network | No
         list(machines.values()), families[0], None if isinstance(vip, str) else vip, wanted
     )
     for host, machine in machines.items():
-        own = network.addresses[machine.typed]
-        address = ",".join([own.address, *(networks.second_address(machine, own) if len(families) > 1 else ())])
-        # Even where it repeats ansible_host, it shows the choice, and keeps it if the way to connect changes.
-        proposal.choose("kube_node_ip", address, network.reason, [host])
+        use_address(proposal, host, network.addresses[machine.typed], network.reason, families)
+
+
+def use_address(proposal: Proposal, host: str, own: Candidate, reason: str, families: Sequence[int]) -> None:
+    second = networks.second_address(proposal.machines[host], own) if len(families) > 1 else ()
+    # Even where it repeats ansible_host, it shows the choice, and keeps it if the way to connect changes.
+    proposal.choose("kube_node_ip", ",".join([own.address, *second]), reason, [host])
+    if own.is_leased:
+        step = "Reserve it in the DHCP server, unless your provider ties it to the machine"
+        proposal.findings.append(warning(host, "lease", "its address is a DHCP lease, and must never change", step))
+
+
+def _client_address(machine: InspectedMachine, node_ips: Sequence[str]) -> str:
+    """What the user typed, if that is not a node address. An SSH alias or a forwarded port is useless to kubectl."""
+    target, login = str(parse_vip(machine.target)), machine.login
+    if target in LOOPBACKS or str(machine.variables.get("ansible_port", 22)) not in ("22", str(login.port)):
+        return ""
+    addresses = [target] if is_address(target) else machine.resolved
+    return target if addresses and set(addresses).isdisjoint([*node_ips, *LOOPBACKS]) else ""
+
+
+def choose_client_addresses(proposal: Proposal) -> list[str]:
+    planes = proposal.members(PLANES)
+    for host in planes:
+        if address := _client_address(proposal.machines[host], split(proposal.variables(host)["kube_node_ip"])):
+            reason = "kubectl connects to the address that you typed. Your firewall must allow the API's port there."
+            proposal.choose("kube_node_client_address", address, reason, [host])
+    return [chosen for host in planes if (chosen := proposal.variables(host).get("kube_node_client_address"))]
+
+
+def _certificate_names(proposal: Proposal) -> None:
+    if addresses := choose_client_addresses(proposal):
+        given = proposal.cluster.get(CERT_SANS)
+        # Preflight reports a mapping.
+        names = given if isinstance(given, Mapping) else as_names([*as_names(given), *addresses])
+        for values in proposal.values.values():
+            values[CERT_SANS] = ChosenValue(names, "The addresses at which kubectl reaches the API servers.")
+
+
+def _permanent_choices(proposal: Proposal, directory: str) -> None:
+    name = re.sub(r"[^a-z0-9]+", "-", PurePath(directory).name.lower())[:63].strip("-")
+    reason = (
+        "It names kubectl's context, and confirms a reset, so give each cluster its own. It cannot be changed later."
+    )
+    proposal.choose("kube_cluster_name", "kubernetes" if name in ("", "cluster", "inventory") else name, reason)
+    proposal.choose("kube_cni", "flannel", "It enforces no NetworkPolicy, and can later be migrated only to Cilium.")
+    nodes = [proposal.variables(host) for host in (*proposal.members(PLANES), *proposal.members(WORKERS))]
+    networks_by_address = {first(own["kube_node_ip"]): own.get("kube_node_network", AUTO) for own in nodes}
+    is_exposed = any(is_address(address) and is_public(address, kind) for address, kind in networks_by_address.items())
+    if is_exposed and proposal.cluster["kube_cni"] == "flannel":
+        reason = "The node addresses are public, so pod traffic is encrypted. It cannot be changed later."
+        proposal.choose("kube_cni_flannel_backend", "wireguard", reason)
+
+
+def _api_security(proposal: Proposal) -> None:
+    """Flags that the user gave for the same purpose cannot be combined with these."""
+    flags = str(proposal.cluster.get("kube_control_plane_api_server_args"))
+    if not re.search("anonymous-auth|oidc-|authentication-config", flags):
+        anonymous = {
+            "enabled": True,
+            "conditions": [{"path": path} for path in (*ANONYMOUS_PATHS, "/healthz", "/version")],
+        }
+        reason = "Requests without credentials reach only what health checks and joining nodes need."
+        proposal.choose("kube_control_plane_authentication", {"anonymous": anonymous}, reason)
+    if "admission-control-config-file" not in flags and "kube_control_plane_admission" not in proposal.cluster:
+        reason = "Privileged pods get a warning and an audit entry. To deny them, add enforce: baseline."
+        proposal.choose(
+            "kube_control_plane_pod_security", {"defaults": {"warn": "baseline", "audit": "baseline"}}, reason
+        )
 
 
 def _cidrs(proposal: Proposal, families: Sequence[int]) -> None:
@@ -182,6 +269,12 @@ def _host_settings(machine: InspectedMachine, families: Sequence[int]) -> Iterat
         yield "kube_host_sysctls", {sysctl: 2}, "A node that forwards packets would lose its IPv6 default route."
 
 
+def choose_host_settings(proposal: Proposal, families: Sequence[int]) -> None:
+    for host, machine in proposal.machines.items():
+        for variable, value, reason in _host_settings(machine, families):
+            proposal.choose(variable, value, reason, [host])
+
+
 def open_firewalls(proposal: Proposal, blocking: Sequence[str]) -> None:
     """blocking: the hosts whose firewall blocks traffic that site can allow."""
     reason = f"The firewall of {host_list(blocking)} blocks the cluster's traffic. site opens only the ports it needs."
@@ -201,26 +294,28 @@ def _serves_vip(machines: Sequence[InspectedMachine]) -> bool:
     return len(machines) > 1 or not machines[0].node.interface_with(str(vip))
 
 
-def propose(machines: Sequence[InspectedMachine], wanted: Network | None = None) -> Proposal:
-    """Everything but the firewall, which depends on preflight's verdict. wanted: the option init_network."""
+def propose(
+    machines: Sequence[InspectedMachine],
+    wanted: Network | None = None,
+    control_planes: Sequence[str] = (),
+    directory: str = "",
+) -> Proposal:
+    """Everything but the firewall, which depends on preflight's verdict. The other arguments are init's options."""
     names = choose_names(machines)
-    roles = choose_roles(machines, serves_vip=_serves_vip(machines))
+    roles = choose_roles(machines, control_planes, serves_vip=_serves_vip(machines))
     proposal = Proposal(
         {names[machine.typed][0]: machine for machine in machines},
         dict(names.values()),
         {group: ([names[typed][0] for typed in members], reason) for group, (members, reason) in roles.items()},
     )
-    for host, machine in proposal.machines.items():
-        proposal.choose("ansible_host", machine.target, GIVEN, [host])
-        for variable, value in machine.variables.items():
-            proposal.choose(variable, value, GIVEN, [host])
+    choose_connection(proposal)
     families = _families(proposal, wanted)
-    _connection(proposal)
     _addresses(proposal, families, wanted)
     _endpoint(proposal)
     _cidrs(proposal, families)
+    _certificate_names(proposal)
+    _permanent_choices(proposal, directory)
     _production(proposal)
-    for host, machine in proposal.machines.items():
-        for variable, value, reason in _host_settings(machine, families):
-            proposal.choose(variable, value, reason, [host])
+    _api_security(proposal)
+    choose_host_settings(proposal, families)
     return proposal

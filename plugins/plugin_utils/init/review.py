@@ -92,11 +92,14 @@ def review(proposal: Proposal) -> list[Finding]:
         open_firewalls(proposal, blocking)
         findings = _findings(proposal)
     elif not objections:
-        proposal.choose("kube_host_firewall", "check", "No firewall on the machines blocks the cluster's traffic.")
+        proposal.choose(
+            "kube_host_firewall", "check", "site has no port to open. It never closes any (docs/security.md)."
+        )
     # Preflight reports the overlaps with the machines' own networks.
-    routes = [] if any(finding.check == "overlap" for finding in findings) else proposal.findings
+    has_overlap = any(finding.check == "overlap" for finding in findings)
+    own = [finding for finding in proposal.findings if finding.check != "route" or not has_overlap]
     # The proposal explains what happens to swap.
-    return [finding for finding in (*findings, *routes) if finding.check != "swap" or finding.level == FATAL]
+    return [finding for finding in (*findings, *own) if finding.check != "swap" or finding.level == FATAL]
 
 
 def refuses_inventory(finding: Finding) -> bool:

@@ -27,7 +27,7 @@ def _wrapped(text: str, indent: str) -> list[str]:
     return textwrap.wrap(printable, WIDTH, initial_indent=indent, subsequent_indent=indent, break_on_hyphens=False)
 
 
-def _yaml(values: Mapping[str, Any], indent: str = "") -> list[str]:
+def yaml_lines(values: Mapping[str, Any], indent: str = "") -> list[str]:
     text = str(yaml.dump(dict(values), Dumper=InventoryDumper, sort_keys=False, width=WIDTH))
     return [indent + line for line in text.removesuffix("...\n").splitlines()]
 
@@ -58,10 +58,10 @@ def _hosts_file(proposal: Proposal) -> Iterator[str]:
         host: {name: value for name, value in proposal.variables(host).items() if name not in shared}
         for host in proposal.machines
     }
-    yield from (*_yaml({"hosts": hosts}, "  "), "  children:")
+    yield from (*yaml_lines({"hosts": hosts}, "  "), "  children:")
     for group, (members, reason) in proposal.groups.items():
         yield from _wrapped(reason, "    # ")
-        lines = _yaml({group: {"hosts": dict.fromkeys(members)}}, "    ")
+        lines = yaml_lines({group: {"hosts": dict.fromkeys(members)}}, "    ")
         yield from (line.removesuffix(" null") for line in lines)
 
 
@@ -76,10 +76,10 @@ def _settings_file(proposal: Proposal, secrets: Sequence[str]) -> Iterator[str]:
     yield from HEADER
     shared = proposal.shared()
     if given := {name: chosen.value for name, chosen in shared.items() if chosen.reason == GIVEN}:
-        yield from ("", "# As you gave them to init.", *_yaml(given))
+        yield from ("", "# As you gave them to init.", *yaml_lines(given))
     for name, chosen in shared.items():
         if name not in given:
-            yield from ("", *_wrapped(chosen.reason, "# "), *_yaml({name: chosen.value}))
+            yield from ("", *_wrapped(chosen.reason, "# "), *yaml_lines({name: chosen.value}))
     if secrets:
         yield from ("", *_wrapped(secrets_note(secrets), "# "))
 
@@ -108,6 +108,6 @@ def report(proposal: Proposal) -> str:
     lines += [line for reason in (*_host_reasons(proposal), *groups) for line in _wrapped(reason, "  ")]
     lines += ["", "Settings"]
     for name, chosen in proposal.shared().items():
-        lines += _yaml({name: chosen.value}, "  ")
+        lines += yaml_lines({name: chosen.value}, "  ")
         lines += [] if chosen.reason == GIVEN else _wrapped(chosen.reason, "      ")
     return "\n".join(lines)

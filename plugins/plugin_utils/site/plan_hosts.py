@@ -13,6 +13,7 @@ from typing import Any
 from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.own_ca_variables import NAMES as CA_VARIABLES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import NAMES as FIREWALL_VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.user_files import parse_user_files
@@ -36,6 +37,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.unreachable_ho
 HOST_VARIABLES = (
     "kube_node_ip",
     "ansible_host",
+    "kube_node_client_address",
     "kube_node_labels",
     "kube_node_taints",
     "kube_host_swap",
@@ -131,7 +133,9 @@ def read_host(variables: Variables, result: Variables, groups: Iterable[str], in
     if in_play:
         role_values, role_errors = role_arguments.read(variables)
         host.update(_foreign_variables(variables, role_values), values=role_values, unreadable=role_errors | errors)
+        # The validation of the variables reports wrong values.
         with contextlib.suppress(InputError, TypeError, ValueError):
+            host["cert_sans"] = as_names(role_values.get("kube_control_plane_cert_sans"))
             host["user_files"] = [
                 str(file["path"]) for file in parse_user_files(role_values.get("kube_host_files") or [])
             ]

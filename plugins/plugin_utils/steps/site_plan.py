@@ -321,7 +321,7 @@ class Step(StepAction):
     def _operation_plan(self, preflight: PreflightResult, pod_network: str, variables: Variables) -> OperationPlan:
         """It has no groups, because site_schedule forms them."""
         site = preflight.plan
-        values = {**site.as_dict(), "openings": preflight.openings}
+        values = {**site.as_dict(), "openings": preflight.openings, "probes": preflight.probes}
         if preflight.fatal:
             return OperationPlan(preflight.findings, values=values)
         text = report.plan_text(site.state, site.seed, site.etcd.describe(site.hosts), table_width(self._display))

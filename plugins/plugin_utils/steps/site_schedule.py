@@ -20,6 +20,7 @@ Options:
 Results:
     members: For each host with work to do, its `name`, `groups` and `inputs`.
     stages: The hosts that `stage_check` checks, by stage.
+    checks_ports: Whether there are new machines, whose connections are tested.
     checks_stages: Whether there are monitors, or etcd's members change. Otherwise `stage_check` has nothing to find.
     previews_addons: Whether this is a check of a new cluster, whose add-ons can be listed but not compared with the
         API.
@@ -117,6 +118,7 @@ class Step(PlanAction):
                 {"name": name, "groups": groups, "inputs": inputs(name)} for name, groups in schedule.groups().items()
             ],
             "stages": {stage: hosts for stage, hosts in schedule.stages().items() if stage not in CHECKED_BY_PLAN},
+            "checks_ports": bool(plan.get("probes")),
             "checks_stages": schedule.needs_stage_check(),
             "dry_run": schedule.needs_dry_run(),
             "previews_addons": plan["state"] == NEW and task_vars["ansible_check_mode"] and not options["restores"],

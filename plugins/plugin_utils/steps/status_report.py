@@ -28,9 +28,18 @@ from typing import Any
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.status import last_backup
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import counted
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import natural
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row, counted
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list, natural
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
+from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import (
+    NAMES as FIREWALL_VARIABLES,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import (
+    parse_settings,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site import exposure
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.status.overview import (
     describe_host,
     screen,
@@ -40,6 +49,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.status.overview imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.causes import causes_first, problems
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import HostResults
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
     STATUS_BACKUP,
@@ -93,6 +103,28 @@ def backup_line(layout: Mapping[str, Any], nodes: Mapping[str, Any], hostvars: M
     return last_backup(backup_results((name for name in names if nodes.get(name)), hostvars), unread, time.time())
 
 
+def exposure_rows(
+    layout: Mapping[str, Any], nodes: Mapping[str, Any], hostvars: Mapping[str, Any]
+) -> list[dict[str, Any]]:
+    hosts: dict[str, list[str]] = {}
+    for name in (name for name, facts in nodes.items() if facts):
+        variables, roles = hostvars[name], layout["host_roles"][name]
+        settings = parse_settings({key: plain(variables[key]) for key in FIREWALL_VARIABLES if key in variables})
+        found = exposure.describe_exposure(
+            parse_node_info(name, nodes[name]),
+            address_of(name, variables),
+            settings,
+            is_node="control_plane" in roles or "worker" in roles,
+            has_etcd="etcd" in roles and not settings.foreign_etcd,
+        )
+        hosts.setdefault(found, []).append(name)
+    return [
+        Row(exposure.CHECK, host_list(names), "warn", found, exposure.STEP).result()
+        for found, names in hosts.items()
+        if found
+    ]
+
+
 def diagnose(
     options: Mapping[str, Any], hosts: HostResults, task_vars: Mapping[str, Any]
 ) -> tuple[list[dict[str, Any]], list[str]]:
@@ -113,6 +145,7 @@ def diagnose(
     rows += verify_report.check_addresses(hosts.nodes, hosts.results, task_vars)
     rows += verify_report.check_unfinished(hosts.results, task_vars)
     rows += verify_report.judge_certificates(inputs, names, hostvars)
+    rows += exposure_rows(layout, hosts.results, hostvars)
     return causes_first(rows), notes
 
 

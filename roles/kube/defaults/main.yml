@@ -9,6 +9,8 @@ kube_local_proxy: false
 kube_local_proxy_port: 7445
 kube_node_ip: "{{ ansible_host | default(inventory_hostname) }}"
 kube_node_address: "{{ kube_node_ip | quorum.kubeadm.as_list | first }}"
+kube_node_network: auto
+kube_node_client_address: ""
 kube_node_labels: {}
 kube_node_taints: []
 kube_node_serving_names: []

@@ -90,6 +90,19 @@ argument_specs:
             type: str
             required: true
             choices: [NoSchedule, PreferNoSchedule, NoExecute]
+      kube_node_network:
+        description:
+          - Whether strangers can reach the machine's addresses. V(auto) decides that from their ranges. On a public
+            network, C(site) and C(status) warn about open ports and unencrypted pod traffic.
+        type: str
+        default: auto
+        choices: [auto, public, private]
+      kube_node_client_address:
+        description:
+          - The address or name of this control plane in kubeconfigs, if clients cannot reach O(kube_node_ip), as behind NAT.
+            It must also be in C(kube_control_plane_cert_sans).
+        type: str
+        default: ""
       kube_node_serving_names:
         description:
           - Names and addresses that this kubelet's serving certificate may contain in addition to the node name and

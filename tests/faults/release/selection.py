@@ -82,6 +82,8 @@ LEFT_OUT = {
         "own_ca adoption-keepalived adoption-external awkward zones ordinary"
     ),
     "They test Kubernetes itself. Run them for a new Kubernetes version": "conformance queries previews",
-    "They need VMs, supplied images or a package index": "vm power-cuts own-kernel supplied untested-addons first-use",
+    "They need VMs, supplied images or a package index": (
+        "vm power-cuts own-kernel supplied untested-addons first-use cloud"
+    ),
     "It needs a package index. Run it before every release": "quick-start",
 }

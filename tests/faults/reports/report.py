@@ -17,7 +17,7 @@ from lab.debian import SUITES
 from tests.faults.addons import addons, untested_addons
 from tests.faults.adoption import adoption, adoption_external, adoption_ha, adoption_keepalived, adoption_kubespray
 from tests.faults.diagnosis import awkward, deliberate, diagnosis, incidents
-from tests.faults.first_use import first_use, quick_start_campaign
+from tests.faults.first_use import cloud, first_use, quick_start_campaign
 from tests.faults.networking import endpoint, local_proxies, local_proxies_move
 from tests.faults.nodes import move
 from tests.faults.operations import operations
@@ -480,6 +480,7 @@ SECTIONS: dict[str, Section] = {
     "local-proxies-move": local_proxies_move.section,
     "first-use": first_use.section,
     "quick-start": quick_start_campaign.section,
+    "cloud": cloud.section,
     "own_ca": own_ca.section,
     "rotate_ca": rotate_ca.section,
     "adoption": adoption.section,

@@ -276,7 +276,7 @@ class Rehearsal:
 
     def order(self) -> list[str]:
         """What changes something, as "module host", in its order; the same call again and again once."""
-        looks = {"addon_verify", "api_route", "cluster_verify", "etcd_gate", "run_lock"}
+        looks = {"addon_verify", "api_route", "cluster_verify", "etcd_gate", "port_probe", "run_lock"}
         words = [
             f"{call.module} {call.arguments.get('node') or call.host}"
             for call in self.calls

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import hashlib
+import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -524,3 +525,17 @@ def test_no_control_plane_joins_if_another_one_cannot_get_its_images(make: Make)
     )
     assert '\nRequiresMountsFor="/data/100%% full"\nRequiresMountsFor="/run/containerd"\n' in written
     assert "/var/lib/cni/flannel" not in written
+
+
+@pytest.mark.parametrize(
+    ("age", "status", "words"), [(-3600, 2, "8472/udp from cp1 to w1"), (3600, 0, "did not finish")]
+)
+def test_a_lost_probe_counts_only_while_it_is_repeated(make: Make, age: int, status: int, words: str) -> None:
+    plays = make(nodes=())
+    probe = {"source": "cp1", "target": "w1", "sender": "10.0.0.21", "protocol": "udp", "port": 8472}
+    plays.answers["port_probe"] = {
+        "cp1": {"unproven": [probe], "finished_at": time.time() - age},
+        "w1": {"missing": [probe]},
+    }
+    assert plays.play("site", "--check") == status, plays.output
+    assert words in plays.output

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 from ansible.parsing.vault import EncryptedString
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.group_names import no_hosts_error
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init import given
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.known_hosts import (
@@ -21,7 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.known_hosts im
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.login import SCRIPT, failure_finding, parse_login
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init_login import login_result, ssh_arguments
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init_plan import site_command
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init_plan import next_command
 from tests.unit.init_machines import machine
 
 LINE = "[192.0.2.21]:2222 ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB"
@@ -197,5 +198,7 @@ def test_a_misspelled_variable_is_named() -> None:
 def test_site_asks_for_a_password_only_if_sudo_needs_one(refusal: str, flags: str) -> None:
     own = machine(21)
     machines = [replace(own, login=replace(own.login, refusal=refusal))]
-    command = site_command("my cluster", machines, {"become_ask_pass": True, "become_method": "sudo"})
+    command = next_command(
+        Playbook("site", inventory=["my cluster"]), machines, {"become_ask_pass": True, "become_method": "sudo"}
+    )
     assert command == f"ansible-playbook quorum.kubeadm.site -i 'my cluster'{flags}"

@@ -74,7 +74,7 @@ def test_roles(count: int, planes: int, workers: int) -> None:
 def test_200_machines_get_room_to_grow_and_a_short_report() -> None:
     proposal = propose([machine(number) for number in range(1, 201)])
     assert (len(proposal.members("kube_node")), proposal.cluster["kube_pod_cidr"]) == (197, "10.244.0.0/15")
-    assert len(text.report(proposal).splitlines()) < 65
+    assert len(text.report(proposal).splitlines()) < 80
 
 
 def test_small_machines_become_workers() -> None:
@@ -206,9 +206,7 @@ def test_preflight_finds_nothing_in_the_written_inventory(count: int, vip: str, 
     )
     own = variables["vm1"]
     assert own["ansible_become"] is own["etcd_backup_enabled"] is own["kube_certificates_renewal_timer"] is True
-    assert (own.get("kube_local_proxy"), groups.get("kube_lb")) == (
-        (None, ["vm1", "vm2", "vm3"]) if vip else (True, None)
-    )
+    assert (own.get("kube_local_proxy"), groups.get("kube_lb")) == (True, groups["kube_control_plane"] if vip else None)
 
 
 @pytest.mark.parametrize(

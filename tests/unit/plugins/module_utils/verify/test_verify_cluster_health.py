@@ -21,6 +21,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import clust
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import ExpectedCluster
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.control_plane import check_aggregated_apis
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.dns import check_forwarding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.network_policies import (
+    DAEMON_SETS,
+    POLICIES,
+    check_policies,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.repairs import AGENTS
 from tests.unit.doubles.api import START, FakeApi, reply
 
@@ -263,3 +268,19 @@ def test_an_api_service_is_deleted_only_with_an_undo_and_never_from_an_addon(man
     }
     (row,) = check_aggregated_apis([api])
     assert ("kubectl delete" in row.next_step, "kubectl create -f" in row.next_step) == (may_delete, may_delete)
+
+
+@pytest.mark.parametrize(
+    ("manager", "image", "warns"),
+    [("helm", "nginx", True), (FIELD_MANAGER, "nginx", False), ("helm", "mirror/kube-network-policies:1", False)],
+)
+def test_policies_that_flannel_ignores(manager: str, image: str, warns: bool) -> None:
+    policy = {"metadata": {"namespace": "shop", "name": "deny", "managedFields": [{"manager": manager}]}}
+    agent = {
+        "metadata": {"name": "a"},
+        "status": {"numberReady": 1},
+        "spec": {"template": {"spec": {"containers": [{"image": image}]}}},
+    }
+    api = FakeApi({f"{POLICIES}/deny": policy, f"{DAEMON_SETS}/a": agent})
+    assert [row.status for row in check_policies(api, ["flannel"])] == ["warn"] * warns
+    assert not list(check_policies(api, ["cilium"]))

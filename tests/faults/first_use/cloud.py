@@ -1,0 +1,205 @@
+# Copyright: quorum.kubeadm contributors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The quick start on machines as a provider delivers them: behind NAT and a filter, or with public addresses."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import subprocess
+from collections.abc import Collection, Iterator, Sequence
+
+import yaml
+
+from lab import nodes, quick_start, vmimage, vmvars
+from tests.e2e.support import Run, Site
+from tests.faults.reports import report_rows
+from tests.faults.support import numbered_steps
+from tests.faults.support.cases import save_output
+from tests.faults.support.numbered_steps import NumberedStep
+from tests.faults.support.steps import Passed, problem_of
+
+GATEWAY, PLANES, WORKER = "lb1", quick_start.MACHINES, "w1"
+MACHINES, VMS = (GATEWAY, *PLANES, WORKER), ("cp1", WORKER)
+SETUP = (
+    "Three containers, which the controller reaches only through a NAT gateway in the lab. They also share a subnet "
+    "that connects nothing. The filter is at the interface's ingress hook, which preflight does not read. The last "
+    "steps use two VMs, whose lab addresses `kube_node_network` declares public."
+)
+NAT = """
+sysctl -w net.ipv4.ip_forward=1 && ip address add {public}/32 dev eth0 &&
+iptables -t nat -A PREROUTING -d {public} -j DNAT --to-destination {private} &&
+iptables -t nat -A POSTROUTING -d {private} -j MASQUERADE
+"""
+BEHIND_NAT = """
+ip rule add to {controller} ipproto tcp blackhole &&
+ip link add lan0 up type bridge && ip address add 192.168.77.{number}/24 dev lan0
+"""
+FILTER = "table netdev provider {{ chain rules {{ type filter hook ingress device eth0 priority 0; {}; }}; }}"
+POLICY = {
+    "apiVersion": "networking.k8s.io/v1",
+    "kind": "NetworkPolicy",
+    "metadata": {"name": "deny"},
+    "spec": {"podSelector": {}},
+}
+# Lists the interfaces on which a request of verify's probe pods can be read.
+CAPTURE = """
+import socket
+capture = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(3))
+while True:
+    packet, (interface, *_rest) = capture.recvfrom(2000)
+    if b"GET /hostname" in packet:
+        print(interface, file=open("/run/readable", "a"), flush=True)
+"""
+
+
+def lacks(text: str, *phrases: str) -> str:
+    words = " ".join(text.split())
+    return next((f"'{phrase}' is not in: {words[-400:]}" for phrase in phrases if phrase not in words), "")
+
+
+class CloudCampaign:
+    def __init__(self, site: Site) -> None:
+        self.site, self.settings = site, site.settings
+        site.cluster.work /= "cloud"
+        site.passes_version = False
+
+    def play(self, playbook: str, *arguments: str) -> Run:
+        run = self.site.play(f"playbooks/{playbook}.yml", *arguments, callback="quorum.kubeadm.progress")
+        save_output(f"cloud-{playbook}", run)
+        return run
+
+    def public(self, name: str) -> str:
+        prefix, _dot, number = self.settings.node(name).address.rpartition(".")
+        return f"{prefix}.{int(number) + 100}"
+
+    def kubectl(self, *words: str, stdin: str = "") -> str:
+        """On the controller, as in the README."""
+        binary = self.settings.cache / "bundles" / self.site.version / "bin" / "kubectl"
+        argv = [str(binary), f"--kubeconfig={self.site.cluster.kubeconfig}", "--request-timeout=10s", *words]
+        result = subprocess.run(argv, input=stdin, capture_output=True, encoding="utf-8", check=False)
+        return result.stdout + result.stderr
+
+    def recreate(self, names: Sequence[str], vms: Sequence[str] = ()) -> None:
+        nodes.down(self.settings)
+        shutil.rmtree(self.site.inventory, ignore_errors=True)
+        nodes.up(self.settings, names, vmimage.SUITE, vms)
+
+    def init(self, *options: str, addresses: Sequence[str] = ()) -> str:
+        site = self.site
+        text = quick_start.init(
+            self.settings, site.inventory, site.version, "--user=root", *options, addresses=",".join(addresses)
+        )
+        quick_start.write_overrides(site.inventory, quick_start.lab_variables())
+        return text
+
+    def init_behind_nat(self) -> str:
+        self.recreate(MACHINES)
+        for number, name in enumerate((*PLANES, WORKER), 1):
+            private = self.settings.node(name).address
+            self.site.on(GATEWAY, "sh", "-c", NAT.format(public=self.public(name), private=private))
+            self.site.on(
+                name, "sh", "-c", BEHIND_NAT.format(controller=f"{private.rpartition('.')[0]}.1", number=number)
+            )
+        text = self.init(addresses=[self.public(name) for name in PLANES])
+        return lacks(text, "because the machines reach each other there", "selects another: 192.168.77.0/24")
+
+    def filtered(self, host: str, rules: str, playbook: str, *arguments: str) -> Run:
+        self.site.on(host, "nft", FILTER.format(rules))
+        try:
+            return self.play(playbook, *arguments)
+        finally:
+            self.site.on(host, "nft", "delete table netdev provider")
+
+    def refused(self) -> str:
+        run = self.filtered("cp2", "tcp dport 2379-2380 drop; udp dport 8472 drop", "site")
+        if not run.status or run.changed():
+            return f"site ended with {run.status}, and changed {run.changed()}"
+        return lacks(run.text, "2379/tcp, 2380/tcp, 8472/udp from cp1, cp3 to cp2", "security groups")
+
+    def install(self) -> str:
+        problem = problem_of(self.filtered("cp2", "ip protocol icmp drop", "site"))
+        contexts = [] if problem else self.kubectl("config", "get-contexts", "-o", "name").split()
+        problem += "".join(lacks(self.kubectl("--context", name, "get", "nodes"), "cp3 Ready") for name in contexts)
+        return problem or Passed(f"{len(contexts)} contexts")
+
+    def api_defaults(self) -> str:
+        curl = "curl -ksw '%{stderr}%{http_code} ' 'https://127.0.0.1:6443/{readyz,api,readyz/etcd}' 2>&1 >/dev/null"
+        privileged = self.kubectl("run", "root", "--image=none", "--privileged", "--dry-run=server")
+        return lacks(self.site.on("cp1", "sh", "-c", curl), "200 401 401") or lacks(
+            privileged, "PodSecurity", "created"
+        )
+
+    def add_worker(self) -> str:
+        hosts = self.site.inventory / "hosts.yml"
+        hosts.write_text(f"{hosts.read_text('utf-8')}# My note.\n", "utf-8")
+        run = self.play("init", "-e", f"init_add={self.public(WORKER)}")
+        problem = run.problem() or lacks(hosts.read_text("utf-8"), "# My note.", self.settings.node(WORKER).address)
+        if problem := problem or lacks(run.text, "quorum.kubeadm.add_nodes", f"-e nodes={WORKER}"):
+            return problem
+        run = self.filtered(
+            "cp1",
+            f"ip saddr {self.settings.node(WORKER).address} udp dport 8472 drop",
+            "add_nodes",
+            "-e",
+            f"nodes={WORKER}",
+        )
+        return lacks(run.text, "arrive: 8472/udp from w1 to cp1") or problem_of(
+            self.play("add_nodes", "-e", f"nodes={WORKER}")
+        )
+
+    def warnings(self) -> str:
+        self.kubectl("apply", "-f", "-", stdin=json.dumps(POLICY))
+        status = self.play("status", "-e", "kube_node_network=public output=json").text
+        verify = json.dumps(self.play("verify", "-e", "verify_probe_pods=false").verify)
+        return lacks(status, "default/deny", "the pod network (8472/udp)", "not encrypted") or lacks(
+            verify, "default/deny"
+        )
+
+    def with_vip(self) -> str:
+        self.recreate(PLANES)
+        self.init("-e", f"kube_vip={self.settings.vip}")
+        run = self.play("site")
+        return (
+            problem_of(run)
+            or lacks(run.text, "through a local proxy")
+            or lacks(self.kubectl("cluster-info"), f"running at https://{self.settings.vip}:8443")
+        )
+
+    def install_vms(self) -> str:
+        self.recreate(VMS, VMS)
+        self.init("-e", "kube_node_network=public", addresses=[self.settings.node(name).address for name in VMS])
+        chosen = yaml.safe_load((self.site.inventory / "group_vars" / "all.yml").read_text("utf-8"))
+        slow = {"kube_preflight_min_cpus_control_plane": 1, "kube_source": "bundle", **vmvars.ONE_CPU}
+        quick_start.write_overrides(self.site.inventory, slow)
+        run = self.play("site", "-e", "verify_timeout=300 kube_host_swap=off")
+        return lacks(chosen["kube_cni_flannel_backend"], "wireguard") or problem_of(run)
+
+    def capture(self) -> str:
+        self.site.on(WORKER, "systemd-run", "--collect", "--unit=capture", "python3", "-c", CAPTURE)
+        run = self.play("verify", "-e", "verify_timeout=300")
+        seen = self.site.on(WORKER, "sh", "-c", "systemctl stop capture; sort -u /run/readable").split()
+        outside_pods = [name for name in seen if not name.startswith(("veth", "cni0"))]
+        return problem_of(run) or ("" if outside_pods == ["flannel-wg"] else f"requests were readable on {seen}")
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    campaign = CloudCampaign(site)
+    steps = [
+        ("behind NAT, `init` finds the network in which the machines reach each other", campaign.init_behind_nat),
+        ("`site` names three filtered ports, and changes nothing", campaign.refused),
+        ("`site` passes although ICMP is filtered, and kubectl works through the NAT", campaign.install),
+        ("anonymous requests are limited, and a privileged pod gets a warning", campaign.api_defaults),
+        ("`init_add` adds a worker, which joins only once VXLAN passes", campaign.add_worker),
+        ("`status` warns about public addresses, and with `verify` about a NetworkPolicy", campaign.warnings),
+        ("`init` adds a VIP to the local proxies", campaign.with_vip),
+        ("on public addresses, `init` chooses WireGuard, and `site` passes", campaign.install_vms),
+        ("a capture shows the pods' requests inside the tunnel, but not on the network", campaign.capture),
+    ]
+    return numbered_steps.run(site, {1: steps}, only)
+
+
+def section(data: report_rows.Run) -> list[str]:
+    """The campaign's section of results/details.md."""
+    return numbered_steps.section("Cloud machines", SETUP, data)
