@@ -103,7 +103,8 @@ def test_preflight_accepts_the_example(path: Path) -> None:
     found = inventory(path)
     answer = ask(found)
     # Unpinned checksums are always reported when the software comes from upstream.
-    assert not [finding for finding in answer.findings if finding.check != "source"]
+    # The examples use documentation addresses, which count as public.
+    assert not [finding for finding in answer.findings if finding.check not in ("source", "exposure")]
     assert answer.plan.state == "new"
     actions = answer.plan.hosts
     assert sorted(actions) == sorted(found["_meta"]["hostvars"])

@@ -98,9 +98,9 @@ def _insert(text: str, path: Sequence[str], entries: Mapping[str, Any]) -> str:
         parent, column = parent[name], node.start_mark.column if node.value else key.start_mark.column + 2
     added = [line.removesuffix(" null") for line in yaml_lines(entries, " " * column)]
     parent.update(_untyped("\n".join(added)))
-    separator = "\r\n" if "\r\n" in text else "\n"
-    lines, end = text.split(separator), _last_line(node) + 1
-    edited = separator.join([*lines[:end], *added, *lines[end:]])
+    lines, end = text.split("\n"), _last_line(node) + 1
+    carriage_return = "\r" if lines[0].endswith("\r") else ""
+    edited = "\n".join([*lines[:end], *(line + carriage_return for line in added), *lines[end:]])
     if _untyped(edited) != expected:
         raise ValueError(path)
     return edited

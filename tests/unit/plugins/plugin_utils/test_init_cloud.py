@@ -133,6 +133,7 @@ def test_an_added_machine_uses_the_clusters_network_and_a_free_name() -> None:
     "before",
     [
         HOSTS.rstrip(),
+        HOSTS.replace("\n", "\r\n", 3),
         "\ufeff" + HOSTS.replace("\n", "\r\n"),
         HOSTS.replace("  ", "    ") + "# The end.\n",
         HOSTS.replace("  children:", "      secret: !vault |\n        abc\n\n  # Mine.\n  children:"),
