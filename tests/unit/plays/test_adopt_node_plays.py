@@ -28,6 +28,7 @@ def test_a_node_is_compared_with_the_files_that_it_then_gets(tmp_path: Path) -> 
     }
     _survey, *compared = (call.arguments for call in plays.of("adopt_info", "w1"))
     files = {file["path"]: file["content"] for file in written["containerd"]["files"]}
+    assert '"/data"' in files.pop("/etc/systemd/system/containerd.service.d/20-quorum-kubeadm-mounts.conf")
     planned = [{"containerd": {"files": files, "pulls": True}}, {"kubelet": written["kubelet"]["kubelet_config"]}]
     assert compared == planned * 2
     assert 'root = "/data"' in files["/etc/containerd/conf.d/00-quorum-kubeadm.toml"]
