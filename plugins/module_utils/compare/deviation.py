@@ -45,6 +45,8 @@ class Deviation:
     is_harmful: bool = False
     # Whether it extends its component. Being new then counts only if that component itself fails.
     is_drop_in: bool = False
+    # Whether its known effect is limited to the traffic of pods.
+    affects_only_pods: bool = False
 
     def __str__(self) -> str:
         return f"{self.place}{f' on {self.host}' if self.host else ''} {self.found}"

@@ -126,7 +126,8 @@ def _drifted(host: ComparedHost, difference: Difference) -> Deviation:
     if difference.item == path:
         return replace(deviation, found=f"is not usable: {difference.found}", is_drift=True, is_harmful=True)
     running, _separator, desired = difference.found.partition(": ")[2].partition("; ")
-    return replace(deviation, terms=distinct_terms([difference.item, running], [desired]), is_drift=True)
+    # A host's own address is in many of its errors, whatever their cause is.
+    return replace(deviation, terms=distinct_terms([difference.item, running], [desired, host.address]), is_drift=True)
 
 
 def differing_lines(

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from ..common.report_rows import names
 from ..firewall import ports
@@ -55,10 +56,17 @@ def compare_filters(host: ComparedHost, hosts: Sequence[ComparedHost], networks:
             yield Deviation(host.name, NETWORK, "the packet filter", found, is_harmful=True)
 
 
+def _is_for_pod_network(need: ports.Need) -> bool:
+    """The inventory can move the UDP port of a tunnel."""
+    own = {(row.protocol, row.ports) for row in ports.TABLE if row.target == ports.NODES and row.feature}
+    return need.protocol == "udp" or (need.protocol, need.ports) in own
+
+
 def blocked_traffic(host: str, chain: Chain, verdict: Verdict) -> Deviation:
     """verdict: preflight's, for this chain alone. The step allows the traffic, and keeps the user's rules."""
     effect = "drops forwarded packets, and so blocks" if verdict.pods_closed else "blocks"
     found = f"{effect} {traffic_text(verdict.closed, verdict.pods_closed)}"
     terms = tuple(str(need.ports[0]) for need in verdict.closed if need.ports[0])
     place = f"the {chain.program} chain `{chain.place}`"
-    return Deviation(host, NETWORK, place, found, allow_step(verdict, host), terms, is_drift=True, is_harmful=True)
+    deviation = Deviation(host, NETWORK, place, found, allow_step(verdict, host), terms, is_drift=True, is_harmful=True)
+    return replace(deviation, affects_only_pods=all(map(_is_for_pod_network, verdict.closed)))

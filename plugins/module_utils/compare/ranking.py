@@ -13,7 +13,7 @@ import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from ..host.config_catalog import MACHINE, NETWORK, POLICY
+from ..host.config_catalog import DNS, MACHINE, NETWORK, POD_NETWORK, POLICY
 from .deviation import Deviation, RecentChange
 from .symptoms import Symptom
 
@@ -69,6 +69,9 @@ def _changed_just_before(deviation: Deviation, symptom: Symptom, onset: float | 
 def _has_evidence(deviation: Deviation, symptom: Symptom, onset: float | None, *, is_quoted: bool) -> bool:
     """A host that is not failing may differ from its peers on purpose, so there only the inventory is a reference."""
     if not deviation.undo:
+        return False
+    needs_pod_traffic = symptom.is_pod_traffic or not {DNS, POD_NETWORK}.isdisjoint(symptom.dependencies.direct)
+    if deviation.affects_only_pods and not needs_pod_traffic:
         return False
     if _is_local(deviation.host, symptom):
         return is_quoted or deviation.is_harmful or _changed_just_before(deviation, symptom, onset)

@@ -37,8 +37,10 @@ WRONG_ADDRESS = edited(
     *("cp3", "kube-apiserver", r"s/\(--advertise-address=.*\)\.[0-9]*$/\1.99/", ("api service", ".99")),
     manual="set that flag to the node's own address",
 )
-# The restart of an API server can also cause leader elections, which must be over.
-LOST_TRAFFIC = dropped("VXLAN is blocked", "w2", "input", "udp dport 8472", ("pod network", "w2"), seconds=75)
+# The restart of an API server can also cause leader elections, and the probe pods start only after those.
+LOST_TRAFFIC = dropped(
+    "VXLAN is blocked", "w2", "input", "udp dport 8472", ("pod network", "on w2 blocks 8472"), seconds=45, timeout=90
+)
 NO_SANDBOX = Fault(
     "the sandbox image is gone",
     on(

@@ -132,7 +132,7 @@ def describe(faults: Sequence[Fault], rows: Sequence[Row]) -> str:
 
 
 def report_of(site: Site, faults: Sequence[Fault]) -> list[Row]:
-    run = site.play(VERIFY, "-e", "verify_timeout=20")
+    run = site.play(VERIFY, "-e", f"verify_timeout={max(fault.timeout for fault in faults)}")
     save_output("-".join(["diagnosis", *re.findall(r"\w+", faults[0].name)]), run)
     return list(run.verify.get("rows", []))
 

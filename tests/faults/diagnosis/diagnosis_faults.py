@@ -41,6 +41,8 @@ class Fault:
     seconds: int = 0
     # A public report of the same fault.
     report: str = ""
+    # The verify_timeout of the run that must report it.
+    timeout: int = 20
 
 
 def on(hosts: str, script: str) -> tuple[Script, ...]:

@@ -215,6 +215,13 @@ def test_an_upgrade_compares_at_the_running_version_and_address(node: Node) -> N
     assert init["localAPIEndpoint"]["advertiseAddress"] == "10.0.0.21"
 
 
+def test_an_edited_advertise_address_is_the_only_difference(node: Node) -> None:
+    node.edit(API, "--advertise-address=10.0.0.21", "--advertise-address=10.0.0.99")
+    (difference,) = drift_of(node).differences
+    assert (difference.item, difference.origin) == ("--advertise-address", EDITED)
+    assert node.generated_from[-1][0]["localAPIEndpoint"]["advertiseAddress"] == "10.0.0.21"
+
+
 def test_what_cannot_be_compared_is_reported(node: Node) -> None:
     node.add_flag("--event-ttl=2h")
     printed = plan(node, "upgrade", api_server_args={"invalid": "true"})

@@ -14,6 +14,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import format_time
 from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.host_filters import parse_iptables
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall import iptables
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.rules import Chain
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.files import copy_files, restore_files
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.comparison_scope import comparison_scope
@@ -121,6 +122,35 @@ def test_a_kubelet_setting_is_compared_as_diff_does(cluster: Cluster) -> None:
     (row,) = cluster.explain(failure("probe pods", "w2", "ContainerCreating", "open /run/removed.conf: no such file"))
     assert "differs from the inventory in resolvConf" in row["found"]
     assert row["next_step"].endswith("-e nodes=w2 -e repair_files=/var/lib/kubelet/config.yaml")
+
+
+@pytest.mark.parametrize(("error", "is_cause"), [("dial 192.0.2.5:6443", False), ("invalid healthzBindAddress", True)])
+def test_a_hosts_own_address_in_an_error_does_not_quote_a_setting(cluster: Cluster, error: str, is_cause: bool) -> None:
+    kubelet = {"running": {"kind": "a", "healthzBindAddress": "192.0.2.5"}, "stored": {"kind": "a"}}
+    write(cluster.nodes["w2"], "/var/lib/kubelet/config.yaml", "kind: KubeletConfiguration")
+    cluster.age = MONTH
+    cluster.registered["w2"] = {
+        "__drift": {"drift": {"differences": [], "newer_files": [], "problems": {}, "kubelet": kubelet}}
+    }
+    (row,) = cluster.explain(failure("probe pods", "w2", "ContainerCreating", error))
+    assert ("Likely cause" in row["found"]) == is_cause
+
+
+@pytest.mark.parametrize(
+    ("rule", "check", "is_cause"),
+    [
+        ("udp --dport 8472", "pod network", True),
+        ("udp --dport 8472", "probe pods", False),
+        ("udp --dport 8472", "etcd", False),
+        ("tcp --dport 2380", "etcd", True),
+    ],
+)
+def test_a_closed_port_explains_only_what_needs_it(cluster: Cluster, rule: str, check: str, is_cause: bool) -> None:
+    chains = iptables.parse_chains(f"*filter\n:INPUT ACCEPT [0:0]\n-A INPUT -p {rule} -j DROP\nCOMMIT\n", "iptables")
+    cluster.nodes["cp1"].facts = {"firewall": {"chains": [chain.as_dict() for chain in chains]}}
+    (row,) = cluster.explain(failure(check, "cp1"))
+    assert ("Likely cause" in row["found"]) == is_cause
+    assert "blocks" in str(row)
 
 
 def test_a_forward_chain_is_named_once_and_its_step_keeps_the_users_rules(cluster: Cluster) -> None:
