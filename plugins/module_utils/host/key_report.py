@@ -10,13 +10,14 @@ from typing import Any
 from .damaged_files import SHARED_FILES, damage
 from .host import Host
 from .operations import CA_ROTATION, RESTORE, read_unfinished
-from .shared_keys import read_key_marks
+from .shared_keys import read_key_marks, read_missing_keys
 
 KEY = "shared_keys"
 
 
 def read_damaged_keys(host: Host) -> dict[str, str]:
-    return {path: found for path in SHARED_FILES if (found := damage(path, host.read_text(path)))}
+    damaged = {path: found for path in SHARED_FILES if (found := damage(path, host.read_text(path)))}
+    return damaged | read_missing_keys(host)
 
 
 def report_keys(host: Host) -> dict[str, Any]:

@@ -23,7 +23,7 @@ from .kubelet_facts import read_kubelet_facts
 from .manifest import parse_flags, read_manifest
 from .node_name import node_name
 from .operations import read_unfinished
-from .shared_keys import read_key_marks
+from .shared_keys import read_key_marks, read_missing_keys
 from .stopped_pods import read_stopped_pods
 
 MARKER = paths.MARKER
@@ -198,7 +198,7 @@ def read_kubernetes(host: Host) -> dict[str, Any]:
         **_second_manifests(host),
         "proxied_pods": proxied_pods(host),
         "etcd_servers": etcd_servers(host.read_text(f"{etc}/manifests/kube-apiserver.yaml") or ""),
-        "damaged": read_damaged(host.read_text),
+        "damaged": read_damaged(host.read_text) | read_missing_keys(host),
         # A CA rotation changes the keys one host at a time.
         "key_marks": {} if host.exists(CA_ROTATION) else read_key_marks(host),
         "marker": marker,

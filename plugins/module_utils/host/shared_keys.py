@@ -11,8 +11,9 @@ from collections import Counter
 from collections.abc import Hashable, Mapping
 
 from ..common import pem
-from .damaged_files import ENCRYPTION_KEYS, SHARED_KEYS, damage
+from .damaged_files import ENCRYPTION_KEYS, MANIFESTS, MISSING, SHARED_FILES, damage
 from .host import Host
+from .manifest import read_manifest
 
 _KEY_FIELD = re.compile(r"""\b(name|secret)["']?:\s*["']?([^\s"',}]+)""")
 
@@ -43,8 +44,21 @@ def split_by_majority(values: Mapping[str, Hashable]) -> tuple[list[str], list[s
 def read_key_marks(host: Host) -> dict[str, list[str]]:
     """By path. Other checks report a file that is missing or damaged."""
     marks = {}
-    for path in (*SHARED_KEYS, ENCRYPTION_KEYS):
+    for path in SHARED_FILES:
         text = host.read_text(path)
         if text and not damage(path, text):
             marks[path] = encryption_marks(text) if path == ENCRYPTION_KEYS else pem_marks(text)
     return marks
+
+
+def read_missing_keys(host: Host) -> dict[str, str]:
+    """The shared files that are gone, although a static pod needs them to start."""
+    pods = [read_manifest(host.read_text(path) or "") for path in MANIFESTS]
+    # A pod may see another directory of the host under the same name.
+    used = {
+        flag.value
+        for pod in pods
+        for flag in pod.flags
+        if any(mount == source and f"{flag.value}/".startswith(f"{mount}/") for mount, source in pod.mounts.items())
+    }
+    return {path: MISSING for path in SHARED_FILES if path in used and not host.exists(path)}

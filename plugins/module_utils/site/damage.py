@@ -31,7 +31,10 @@ def with_sound_keys(planes: Mapping[str, NodeInfo]) -> set[str]:
     """The control planes whose shared keys are intact, and agree with the majority."""
     sound = {name for name, node in planes.items() if node.kubernetes.damaged.keys().isdisjoint(SHARED_FILES)}
     for path in SHARED_FILES:
-        marks = {name: own for name, node in planes.items() if (own := node.kubernetes.key_marks.get(path))}
+        # A file without any key has no marks, and so differs from the others.
+        marks = {
+            name: node.kubernetes.key_marks[path] for name, node in planes.items() if path in node.kubernetes.key_marks
+        }
         sound.difference_update(split_by_majority(marks)[1])
     return sound
 

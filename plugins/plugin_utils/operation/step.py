@@ -86,6 +86,8 @@ class OperationStep(PlaybookStep):
     STATIC_POD_GROUPS: ClassVar[tuple[str, ...]] = ()
     # The result that describes each host's keys, or "". Damaged ones refuse the run on the same hosts.
     KEYS_REGISTER: ClassVar[str] = PREFLIGHT_FACTS
+    # Further groups whose hosts must read their keys again, such as those that are powered off.
+    RESTARTED_GROUPS: ClassVar[tuple[str, ...]] = ()
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         raise NotImplementedError
@@ -97,7 +99,8 @@ class OperationStep(PlaybookStep):
         touched = [name for group in self.STATIC_POD_GROUPS for name in plan.groups.get(group, ())]
         if copies := check_second_manifests(touched, task_vars.get("hostvars", {})):
             plan = replace(plan, findings=[*plan.findings, *copies])
-        if self.KEYS_REGISTER and (keys := check_keys(task_vars, touched, self.KEYS_REGISTER)):
+        restarted = [*touched, *(name for group in self.RESTARTED_GROUPS for name in plan.groups.get(group, ()))]
+        if self.KEYS_REGISTER and (keys := check_keys(task_vars, restarted, self.KEYS_REGISTER)):
             plan = replace(plan, findings=[*plan.findings, *keys])
         hosts = len(task_vars.get("ansible_play_hosts_all") or ())
         show_plan(self.messages, plan, hosts, reports_no_findings=self.REPORTS_NO_FINDINGS)

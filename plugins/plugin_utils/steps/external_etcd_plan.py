@@ -25,6 +25,7 @@ SPEC: dict[str, Any] = {"version": {"type": "str", "required": True}}
 
 class Step(OperationStep):
     SPEC = SPEC
+    RESTARTED_GROUPS = ("kube_upgrade_etcd",)
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         snapshot = read_snapshot(task_vars)

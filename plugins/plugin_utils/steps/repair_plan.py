@@ -10,6 +10,7 @@ Options:
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
@@ -18,6 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.file_plan im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.plan import plan_repairs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import VERIFY_FACTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import host_results, read_snapshot
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.keys import check_keys
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 
 SPEC: dict[str, Any] = {"files": {"type": "str"}, "source": {"type": "str"}}
@@ -26,6 +28,7 @@ SPEC: dict[str, Any] = {"files": {"type": "str"}, "source": {"type": "str"}}
 class Step(OperationStep):
     SPEC = SPEC
     REPORTS_NO_FINDINGS = False
+    # A run with `files` may be what repairs the keys.
     KEYS_REGISTER = ""
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
@@ -35,5 +38,6 @@ class Step(OperationStep):
         roll_options = self.roll_options(snapshot, task_vars)
         paths, source = options["files"], options["source"]
         if paths is None and source is None:
-            return plan_repairs(snapshot, roll_options, reports)
+            plan = plan_repairs(snapshot, roll_options, reports)
+            return replace(plan, findings=[*plan.findings, *check_keys(task_vars, ())])
         return plan_files(snapshot, roll_options, FileRequest(as_names(paths or ""), str(source or "")), reports)

@@ -31,6 +31,7 @@ SPEC: dict[str, Any] = {
 
 class Step(OperationStep):
     SPEC = SPEC
+    RESTARTED_GROUPS = ("kube_shutdown",)
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         return plan_shutdown(powered(read_snapshot(task_vars), task_vars), ShutdownRequest(**options))

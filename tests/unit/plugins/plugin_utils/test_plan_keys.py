@@ -7,6 +7,7 @@ from dataclasses import replace
 from datetime import timedelta
 from pathlib import Path
 from typing import Any
+from unittest.mock import MagicMock
 
 import pytest
 
@@ -15,11 +16,18 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.host_r
     plan_host_renewal,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, alternatives_of
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import CA_ROTATION
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import CA_ROTATION, PKI
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.key_report import report_keys
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_plan import RestorePlan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.keys import check_keys
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action import with_credentials
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import (
+    external_etcd_plan,
+    node_operation_plan,
+    reboot_plan,
+    shutdown_plan,
+)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_plan import needing_sound_keys
 from tests.unit.fake_renewal_host import NOW, STACKED, FakeRenewalHost
 from tests.unit.plugins.module_utils.fake_host import FakeHost
@@ -45,7 +53,7 @@ def findings(world: World, playbook: str) -> list[tuple[str, str, object]]:
     return [(finding.host, finding.level, alternatives_of(finding.next_step)[0][0]) for finding in found]
 
 
-@pytest.mark.parametrize("facts", [EMPTY, OTHER])
+@pytest.mark.parametrize("facts", [EMPTY, OTHER, {"key_marks": {KEY: []}}, EMPTY | {"damaged": {KEY: "missing"}}])
 def test_site_is_refused_and_a_join_uses_another_source(facts: dict[str, Any]) -> None:
     world, repair = with_cp1(facts), Playbook("repair_node", nodes="cp1", repair_files=KEY, repair_source="cp2")
     world.add("cp4", "control_plane", "10.0.0.24")
@@ -97,3 +105,40 @@ def test_damage_does_not_keep_a_rotation_from_resuming(tmp_path: Path) -> None:
     assert report_keys(host) == {"shared_keys": EMPTY}
     host.write(CA_ROTATION, "{}")
     assert report_keys(host) == {"shared_keys": {}}
+
+
+@pytest.mark.parametrize(
+    ("prefix", "source", "damaged"), [("", PKI, {KEY: "missing"}), ("# ", PKI, {}), ("", "/srv/pki", {})]
+)
+def test_a_deleted_key_counts_if_a_pod_needs_it(
+    tmp_path: Path, prefix: str, source: str, damaged: dict[str, str]
+) -> None:
+    host = FakeHost(tmp_path)
+    manifest = f"""spec:
+  volumes: [{{name: certs, hostPath: {{path: {source}}}}}]
+  containers:
+  - volumeMounts: [{{name: certs, mountPath: {PKI}}}]
+    command:
+    - kube-apiserver
+    {prefix}- --service-account-signing-key-file={KEY}
+"""
+    host.write("/etc/kubernetes/manifests/kube-apiserver.yaml", manifest)
+    assert report_keys(host)["shared_keys"]["damaged"] == damaged
+
+
+@pytest.mark.parametrize(
+    ("step", "group"),
+    [
+        (external_etcd_plan, "kube_upgrade_etcd"),
+        (node_operation_plan, "kube_upgrade_control_plane"),
+        (reboot_plan, "kube_reboot_queued"),
+        (shutdown_plan, "kube_shutdown"),
+    ],
+)
+@pytest.mark.parametrize(("restarted", "level"), [("cp1", "fatal"), ("cp2", "warning")])
+def test_only_a_restart_of_the_damaged_host_is_refused(step: Any, group: str, restarted: str, level: str) -> None:
+    hostvars = {name: {"__kube_preflight_node": {"node": node}} for name, node in with_cp1(EMPTY).nodes.items()}
+    action = MagicMock(**{name: getattr(step.Step, name) for name in dir(step.Step) if name.isupper()})
+    plan = OperationPlan([], groups={group: [restarted]})
+    result = step.Step.present(action, plan, {"groups": {"kube_control_plane": PLANES}, "hostvars": hostvars})
+    assert bool(result.get("failed")) == (level == "fatal")
