@@ -11,12 +11,14 @@ Durations that measure something or affect safety are never scaled: leases, drai
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Mapping
 from typing import Any
 
 from ..errors import InputError
 from .next_steps import NextStep, SetVariable
+from .times import duration_seconds
 
 VARIABLE = "kube_timeout_factor"
 MAX_FACTOR = 100
@@ -86,7 +88,6 @@ KUBEADM_TIMEOUTS = {
 }
 # Only these kinds have timeouts, and kubeadm stores none of them in the cluster.
 KUBEADM_KINDS = ("InitConfiguration", "JoinConfiguration", "UpgradeConfiguration")
-DURATION = re.compile(r"(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?")
 
 
 def parse_factor(value: object) -> int:
@@ -135,9 +136,6 @@ def _with_timeouts(document: Any, factor: int) -> Any:
 
 
 def _longer(duration: Any, factor: int) -> Any:
-    match = DURATION.fullmatch(str(duration))
-    if not match or not any(match.groups()):
-        # Leave other formats for kubeadm to parse or reject.
-        return duration
-    hours, minutes, seconds = (int(part or 0) for part in match.groups())
-    return f"{(hours * 3600 + minutes * 60 + seconds) * factor}s"
+    seconds = duration_seconds(duration)
+    # kubeadm rejects an invalid value.
+    return duration if seconds is None else f"{math.ceil(seconds * factor)}s"

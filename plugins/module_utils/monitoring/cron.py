@@ -10,6 +10,9 @@ from collections.abc import Sequence
 from datetime import datetime, time, timedelta, timezone, tzinfo
 from zoneinfo import ZoneInfo
 
+from ..common.times import duration_seconds
+
+EVERY = "@every "
 DESCRIPTORS = {
     "@yearly": "0 0 1 1 *",
     "@annually": "0 0 1 1 *",
@@ -23,8 +26,6 @@ MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", 
 WEEKDAYS = ("sun", "mon", "tue", "wed", "thu", "fri", "sat")
 # The lowest value, the highest value and the names of each field.
 FIELDS = ((0, 59, ()), (0, 23, ()), (1, 31, ()), (1, 12, MONTHS), (0, 6, WEEKDAYS))
-UNITS = {"h": 3600.0, "m": 60.0, "s": 1.0}
-DURATION = r"(\d+(?:\.\d+)?)([hms])"
 # Velero also gives up after five years.
 SEARCHED_DAYS = 5 * 366
 
@@ -32,9 +33,8 @@ SEARCHED_DAYS = 5 * 366
 def next_run(expression: str, after: float) -> float:
     """The first run after a time, both as Unix timestamps. Raises ValueError if the schedule is invalid."""
     zone, text = _split_zone(expression.strip())
-    every = re.fullmatch(rf"@every ((?:{DURATION})+)", text)
-    if every:
-        return after + sum(float(number) * UNITS[unit] for number, unit in re.findall(DURATION, every[1]))
+    if text.startswith(EVERY) and (interval := duration_seconds(text.removeprefix(EVERY))) is not None:
+        return after + interval
     words = DESCRIPTORS.get(text, text).lower().split()
     if len(words) != len(FIELDS):
         raise ValueError(f"{expression!r} does not have five fields")
