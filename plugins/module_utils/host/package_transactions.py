@@ -14,7 +14,7 @@ import json
 import os
 import re
 import time
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any
 
@@ -109,9 +109,10 @@ def _files_since(host: Host, folders: Iterable[str], since_ns: int) -> list[str]
     return found
 
 
-def _apt_repair(current: Mapping[str, str], newer: Mapping[str, str]) -> list[list[str]]:
+def _apt_repair(current: Mapping[str, str], newer: Mapping[str, str], kept: Collection[str]) -> list[list[str]]:
     pinned = {name: f"{newer[name]}-*" if name in newer else current[name] for name in current if name in PINNED}
-    specs = [f"{name}={pinned[name]}" if name in pinned else name for name in current]
+    exact = {name: current[name] for name in current if name in kept} | pinned
+    specs = [f"{name}={exact[name]}" if name in exact else name for name in current]
     # apt refuses every command if it cannot download a half-installed package in the version that our preference holds.
     options = ["-o", "Dir::Etc::PreferencesParts=/dev/null", "--allow-change-held-packages"] if pinned else []
     return [[*INSTALL["apt"], "--reinstall", "--no-remove", "--no-install-recommends", *options, *specs]]
@@ -173,15 +174,23 @@ class PackageTransactions:
         else:
             self._remove_replaced_rpms(record)
         damaged = [name for name in self._touched(record) if self._has_damaged_files(name)]
+        # These were there before, so they are the user's, and must not be upgraded.
+        kept = {name for name, _version in record.get("before", ())}.difference(record.get("names", ()))
         try:
-            self.reinstall([*_unfinished_debs(self.host), *damaged], record.get("versions"))
+            self.reinstall([*_unfinished_debs(self.host), *damaged], record.get("versions"), kept)
         finally:
             if record.get("holds"):
                 self.host.run(["apt-mark", "hold", *record["holds"]])
         self._finish(record)
 
-    def reinstall(self, names: Sequence[str], versions: Mapping[str, str] | None = None) -> None:
-        """Install packages again. versions: those that were being installed, as the old ones may be unavailable."""
+    def reinstall(
+        self, names: Sequence[str], versions: Mapping[str, str] | None = None, kept: Collection[str] = ()
+    ) -> None:
+        """Install packages again.
+
+        versions: those that were being installed, as the old ones may be unavailable.
+        kept: the packages that must keep their version.
+        """
         if not names:
             return
         refresh_lists(self.host, self.manager, self.sleep)
@@ -191,7 +200,7 @@ class PackageTransactions:
             for name, version in (versions or {}).items()
             if name in current and not current[name].startswith(f"{version}-")
         }
-        for command in (_apt_repair if self.is_apt else _dnf_repair)(current, newer):
+        for command in _apt_repair(current, newer, kept) if self.is_apt else _dnf_repair(current, newer):
             answer = self._run(command)
             self._require_lock(answer)
             if answer.code:

@@ -147,6 +147,16 @@ def test_the_users_unfinished_package_is_reported_and_left_alone(node: Node) -> 
     assert (host.read_text("/var/lib/dpkg/status"), host.exists(PACKAGE_RECORD)) == (status, False)
 
 
+def test_a_recovery_keeps_the_version_of_the_users_package(tmp_path: Path) -> None:
+    host = FakeHost(tmp_path, dict.fromkeys(("env", "apt-get", "dpkg", "dpkg-query"), ok()))
+    entry = "Package: {}\nStatus: install ok half-configured\nVersion: {}\n\n"
+    host.write("/var/lib/dpkg/status", entry.format("gpu-driver", "550") + entry.format("socat", "1.7"))
+    host.write(PACKAGE_RECORD, '{"names": ["socat"], "before": [["gpu-driver", "550"]]}')
+    PackageTransactions(host, "apt").recover()
+    (command,) = (command for command in host.commands() if "--reinstall" in command)
+    assert command.endswith(" gpu-driver=550 socat")
+
+
 class RpmHost(FakeHost):
     """A database with these packages. Each has one binary, which `rpm --verify` reports if it is empty."""
 
