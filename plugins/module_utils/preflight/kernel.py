@@ -33,6 +33,7 @@ KUBELET_CONTROLLERS = frozenset({"cpu", "memory"})
 OLDEST_KERNEL = (5, 4)
 # Later releases have all modules in one package.
 LAST_UBUNTU_WITH_EXTRA_MODULES = (25, 4)
+UBUNTU_LTS_KERNELS: dict[tuple[int, ...], str] = {(22, 4): "5.15.", (24, 4): "6.8."}
 
 
 def _severity(context: PreflightContext, host: str) -> str:
@@ -103,6 +104,14 @@ def configuration(context: PreflightContext) -> Iterator[Finding]:
             yield warning(host.name, CHECK, f"kernel {kernel.release} is older than any that Kubernetes supports", boot)
 
 
+def _generic_kernel(node: NodeInfo) -> str:
+    """An LTS release with a newer kernel than its original one gets its updates through the HWE metapackage."""
+    original = UBUNTU_LTS_KERNELS.get(node.os_base.version)
+    if original and not node.kernel.release.startswith(original):
+        return "linux-image-generic-hwe-{}.{:02}".format(*node.os_base.version)
+    return "linux-image-generic"
+
+
 def modules_step(host: str, node: NodeInfo) -> str:
     """How to get modules that the kernel lacks."""
     other = "boot a kernel that has them"
@@ -114,7 +123,7 @@ def modules_step(host: str, node: NodeInfo) -> str:
         command = "apt-get install --yes linux-modules-extra-$(uname -r)"
         if flavor := re.fullmatch(r"[\d.]+-\d+-(generic|raspi|aws|azure|gcp)", node.kernel.release):
             # The metapackage brings the modules of later kernels. The generic kernel's image package depends on them.
-            command += " linux-image-generic" if flavor[1] == "generic" else f" linux-modules-extra-{flavor[1]}"
+            command += f" {_generic_kernel(node)}" if flavor[1] == "generic" else f" linux-modules-extra-{flavor[1]}"
     else:
         return f"Install the kernel's extra modules package, or {other}"
     return NextStep("Run on the host: ", Shell(command, host), "; ", THEN_RERUN, OR, f". Or {other}")

@@ -247,7 +247,14 @@ def test_coredns_is_not_checked_in_a_running_or_partly_known_cluster() -> None:
     assert not world.findings("cpu")
 
 
-def test_ubuntu_also_gets_the_modules_of_later_kernels() -> None:
-    release = "5.15.0-1060-raspi"
+@pytest.mark.parametrize(
+    ("release", "package"),
+    [
+        ("5.15.0-1060-raspi", "linux-modules-extra-raspi"),
+        ("5.15.0-130-generic", "linux-image-generic"),
+        ("6.8.0-52-generic", "linux-image-generic-hwe-22.04"),
+    ],
+)
+def test_ubuntu_also_gets_the_modules_of_later_kernels(release: str, package: str) -> None:
     facts = {"os": {"id": "ubuntu", "version": "22.04", "kernel": release}, "kernel": {"release": release}}
-    assert "-$(uname -r) linux-modules-extra-raspi;" in modules_step("w1", parse_node_info("w1", facts))
+    assert f"-$(uname -r) {package};" in modules_step("w1", parse_node_info("w1", facts))
