@@ -14,7 +14,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from ..common.next_steps import NextStep, Shell
+from ..common.next_steps import NextStep
 from ..common.paths import KUBESPRAY_PKI
 from ..common.unchecked import items, mapping
 from ..drift.kubelet import JOIN_FLAGS
@@ -27,6 +27,7 @@ from ..kubeadm.components import FILES, VOLUMES
 from ..reset.owned import CONTAINERD, ETC, PKI, UNIT_FILES
 from ..site.running_settings import ETCD
 from ..site.setting_documents import SCHEDULER
+from ..verify.reversible import disable_unit, with_rollback
 from .host_settings import ASSIGNMENT
 from .static_pods import ALWAYS_ARCHIVED, ARCHIVED
 from .stored import cluster_document, document_of, kubelet_document
@@ -153,14 +154,9 @@ def check_node(survey: Survey, found: Mapping[str, Any]) -> None:
         survey.refuse(f"{SSL} is a mount point, or {PKI} is not a link to it", step)
     if own["renews_certificates"]:
         text = f"{RENEWAL_TIMER} would restart the control plane without the checks of renew_certificates"
-        survey.refuse(
-            text,
-            NextStep(
-                "Run: ",
-                Shell(f"systemctl disable --now {RENEWAL_TIMER}"),
-                ". See docs/certificates.md for a replacement",
-            ),
-        )
+        stop, start = disable_unit(RENEWAL_TIMER)
+        step = NextStep("Run: ", stop, ". See docs/certificates.md for a replacement.")
+        survey.refuse(text, with_rollback(step, start))
     step = "Move it to an Environment line in /etc/systemd/system/kubelet.service.d/50-custom.conf, which stays"
     for key, _value in ASSIGNMENT.findall(own["files"].get(KUBELET_ENV, "")):
         if not FLAG_VARIABLE.fullmatch(key):

@@ -24,6 +24,7 @@ from ..releases.versions import RELEASES, supported
 from ..site.endpoint_host import endpoint_host
 from ..site.foreign_vip import serving_hosts
 from ..site.scope import BALANCERS, PLANES, WORKERS
+from ..verify.reversible import save_and_delete
 from . import proxies
 from .etcd_plan import EtcdConversion
 from .group_variables import group_of
@@ -204,7 +205,7 @@ def _check_members(request: AdoptionRequest) -> Iterator[Finding]:
                 AddHost(name).saying("Add it"),
                 OR,
                 ". If the machine no longer exists: ",
-                Shell(f"kubectl delete node {name}", CONTROLLER),
+                save_and_delete({"kind": "Node", "metadata": {"name": name}}),
             ),
         )
     for name, survey in request.nodes.items():

@@ -10,6 +10,7 @@ expired once its CA has expired, and renewing it does not help.
 from __future__ import annotations
 
 import json
+import posixpath
 import shlex
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
@@ -21,6 +22,7 @@ from ..common.next_steps import OR, Manual, NextStep, Playbook, Shell
 from ..common.paths import REPLACED
 from ..common.report_rows import Row, names
 from ..common.times import parse_time
+from ..verify.reversible import with_rollback
 from .certificate import ABSENT, NO, NO_CERTIFICATE, OTHER, PRESENT, SILENT, CertificateStatus
 from .host_renewal_plan import API_SERVER_CERTIFICATE
 from .inventory import CA, KUBEADM, KUBECONFIG, KUBELET, LEAF, MEMORY, MONITORING, NOT_RENEWED, ON_ETCD
@@ -218,7 +220,9 @@ def _reissue(certificate: CertificateStatus, address: str) -> NextStep:
         f' "$(kubeadm version -o short)" | kubeadm init phase certs {certificate.name} --config /dev/stdin'
     )
     purpose = f"If {certificate.host} has etcd's CA key, issue a new one there, without extra names: "
-    return NextStep(purpose, Shell(command, certificate.host))
+    folder, name = posixpath.split(certificate.path.removesuffix(".crt"))
+    back = shlex.join(["mv", f"{REPLACED}/{name}.crt", f"{REPLACED}/{name}.key", folder])
+    return with_rollback(NextStep(purpose, Shell(command, certificate.host)), Shell(back, certificate.host))
 
 
 def _names(certificate: CertificateStatus) -> Iterator[Problem]:

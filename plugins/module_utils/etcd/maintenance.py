@@ -48,7 +48,10 @@ MAX_RECOUNTS = 5
 NEXT_STEP = NextStep("Fix the problems listed above (the etcd_info module suggests how), then ", RUN_THIS_AGAIN)
 # Both etcd and the API server allow deletions while NOSPACE is active.
 DELETE_OBJECTS = NextStep(
-    "Delete objects, for example with ", Shell("kubectl delete events -A --all", CONTROLLER), ", then run ", FREE_SPACE
+    "Delete objects, which only a restore can undo, for example with ",
+    Shell("kubectl delete events -A --all", CONTROLLER),
+    ", then run ",
+    FREE_SPACE,
 )
 
 

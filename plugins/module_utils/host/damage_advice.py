@@ -19,7 +19,8 @@ ADMIN_CONF, BOOTSTRAP_CONF = files.KUBECONFIGS[0], files.KUBECONFIGS[-1]
 # kubeadm would otherwise guess the address, and ask the internet for a version.
 _LOCAL_API = (
     '--kubernetes-version "$(kubeadm version -o short)" $(sed -n'
-    " 's/^ *- --advertise-address=/--apiserver-advertise-address=/p;s/^ *- --secure-port=/--apiserver-bind-port=/p'"
+    " 's/ #.*//;s/\"//g;s/^ *- --advertise-address=/--apiserver-advertise-address=/p;"
+    "s/^ *- --secure-port=/--apiserver-bind-port=/p'"
     f" {STATIC_PODS}/kube-apiserver.yaml)"
 )
 

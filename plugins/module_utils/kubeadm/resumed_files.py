@@ -88,10 +88,11 @@ def _half_usable(pair: Pair, lost: Mapping[str, str]) -> RefusedError:
                 Manual("If you have supplied the pair, copy it again"),
                 OR,
                 ". To get a new one, run ",
-                Shell(f"rm -f {' '.join(pair)}"),
+                Shell(" && ".join(f"mv {path} {path}.old" for path in pair if lost.get(path) != MISSING)),
             ),
             ", ",
             THEN_RERUN,
+            ". To undo that, remove the suffix .old",
         ),
     )
 

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator, Mapping
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
@@ -17,6 +18,7 @@ from ..site.etcd_plan import EXTERNAL
 from ..site.inputs import CONTROL_PLANE, ETCD, LB, WORKER
 from ..site.node_actions import JOIN_CONTROL_PLANE, reset_step
 from ..site.plan import EXISTING, NEW
+from ..verify.reversible import with_rollback
 from .context import Check, PreflightContext
 
 # Some manufacturers ship every board with one of these UUIDs.
@@ -69,7 +71,8 @@ def duplicate_machine_ids(context: PreflightContext) -> Iterator[Finding]:
         found = f"{_together(hosts)} have the same machine-id {value}"
         # systemd-machine-id-setup would copy the old ID from D-Bus's file.
         command = "rm -f /etc/machine-id /var/lib/dbus/machine-id && systemd-machine-id-setup"
-        step = NextStep("If they are different machines, regenerate the ID: ", Shell(f"{command}"))
+        step = NextStep("If they are different machines, regenerate the ID: ", Shell(command))
+        step = with_rollback(step, Shell(f"echo {shlex.quote(value)} >/etc/machine-id"))
         yield Finding(hosts[-1], "duplicate-machine-id", _clone_severity(context, hosts), found, step)
 
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from ..common.addresses import is_address, parse_address
 from ..common.findings import FATAL, Finding, fatal, warning
-from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, SetVariable, Shell, UnsetVariable
+from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, SetVariable, UnsetVariable
 from ..common.urls import split_endpoint
 from ..load_balancer import local_proxy
 from ..load_balancer.endpoint_record import SWITCHING
@@ -18,6 +18,7 @@ from ..site.input_differences import is_local
 from ..site.inputs import CONTROL_PLANE, LB, HostInputs, SiteInputs
 from ..site.node_actions import JOIN_CONTROL_PLANE
 from ..site.plan import EXISTING
+from ..verify.reversible import disable_unit, with_rollback
 from .context import Check, PreflightContext
 from .hosts import CONTROL_PLANE_PORTS, ETCD_PORTS, NODE_PORTS
 
@@ -134,8 +135,9 @@ def former_balancers(context: PreflightContext) -> Iterator[Finding]:
         if serves_vip and inputs.has_proxy(host) and LB not in host.groups:
             step = NextStep("Move the clients off the VIP: ", SWITCH)
             if inputs.vip_host:
-                stop = Shell("systemctl disable --now keepalived", host.name)
-                step = NextStep(AddHost(host.name, "kube_lb").saying("Put it back"), OR, ", or run ", stop, " there")
+                stop, start = disable_unit("keepalived", host.name)
+                step = NextStep(AddHost(host.name, "kube_lb").saying("Put it back"), OR, ", or run ", stop, " there.")
+                step = with_rollback(step, start)
             yield fatal(host.name, "lb", "it still serves a VIP, but is not in kube_lb", step)
 
 

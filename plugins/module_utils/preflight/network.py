@@ -22,6 +22,7 @@ from ..site.facts import NodeInfo, endpoint_change, endpoint_of
 from ..site.inputs import CONTROL_PLANE, LB, RIGHT_ADDRESS, HostInputs
 from ..site.node_address import has_moved, joined_addresses, lost_addresses
 from ..site.plan import EXISTING
+from ..verify.reversible import with_rollback
 from .context import Check, PreflightContext
 from .endpoint import own_endpoint
 
@@ -99,12 +100,9 @@ def other_networks(context: PreflightContext) -> Iterator[Finding]:
             overlapping = [name for name, network in _cluster_networks(context) if overlap(entry.network, network)]
             if overlapping and entry.address not in (host.node_ip, host.second_ip):
                 found = f"{entry.interface} has {entry.address}/{entry.prefix}, which is in {' and '.join(overlapping)}"
-                yield warning(
-                    host.name,
-                    "overlap",
-                    found,
-                    NextStep("If the interface is a leftover, remove it: ", Shell(f"ip link delete {entry.interface}")),
-                )
+                address = f"{entry.address}/{entry.prefix} dev {entry.interface}"
+                step = NextStep("If the address is a leftover, remove it: ", Shell(f"ip address delete {address}"))
+                yield warning(host.name, "overlap", found, with_rollback(step, Shell(f"ip address add {address}")))
 
 
 def node_addresses(context: PreflightContext) -> Iterator[Finding]:

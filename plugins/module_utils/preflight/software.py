@@ -5,12 +5,11 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
-from ..common.next_steps import OR, NextStep, SetVariable, Shell
+from ..common.next_steps import OR, NextStep, SetVariable
 from ..host.other_tools import RUNTIME_PACKAGES
 from ..releases.download_list import files_of
 from ..releases.download_sources import PACKAGES
@@ -21,6 +20,7 @@ from ..site.foreign_vip import TAKE_OVER, foreign_balancers
 from ..site.inputs import LB, HostInputs
 from ..software.bundle import MACHINES
 from ..software.cleartext import http_hosts
+from ..verify.reversible import rename_aside
 from .context import Check, PreflightContext
 
 # Packages that include a container runtime. Only RUNTIME_PACKAGES own files that this collection replaces.
@@ -133,8 +133,8 @@ def _on_a_new_machine(host: str, node: NodeInfo, replaced: Sequence[str]) -> Ite
         versions = ", ".join(f"{name} {node.packages[name]}" for name in found)
         text = f"the distribution packages {versions} are installed, but this collection installs its own binaries"
         step = (
-            f"If the host has no containers that you need, run {_command(REMOVE, node, found)}. Otherwise use "
-            "another machine"
+            f"If the host has no containers that you need, run {_command(REMOVE, node, found)}. To undo that, "
+            "install the same packages again. Otherwise use another machine"
         )
         yield Finding(host, "packages", FATAL if set(found) & set(RUNTIME_PACKAGES) else WARNING, text, step)
 
@@ -164,8 +164,8 @@ def cni_files(context: PreflightContext) -> Iterator[Finding]:
             wins = context.inputs.cni in ("flannel", "calico") and min(found) < own
             text = f"{CNI_DIR} contains configuration for another pod network: {', '.join(found)}. "
             text += "Pods on this host would never get an address" if wins else "The host's first pods would use it"
-            paths = " ".join(shlex.quote(f"{CNI_DIR}/{name}") for name in found)
-            step = NextStep("If no other software on the host needs it: ", Shell(f"rm {paths}"))
+            paths = [f"{CNI_DIR}/{name}" for name in found]
+            step = NextStep("If no other software on the host needs it: ", rename_aside(paths))
             yield Finding(host.name, "cni", FATAL if wins else WARNING, text, step)
 
 
@@ -194,7 +194,7 @@ def shared_balancers(context: PreflightContext) -> Iterator[Finding]:
                     "Use another machine in kube_lb" if LB in host.groups else "Move that service to another machine",
                     OR,
                     ". If that configuration is no longer needed: ",
-                    Shell(f"mv {path} {path}.old"),
+                    rename_aside([path]),
                 )
                 yield fatal(host.name, "load-balancer", text, step)
 

@@ -85,7 +85,7 @@ def _cluster_step(tool: OtherTool) -> str:
 def _host_step(host: ForeignHost) -> str:
     leave = f"kubectl drain {host.name} --ignore-daemonsets --delete-emptydir-data"
     return NextStep(
-        "If nothing on it is needed, remove it from its cluster: ",
+        "If nothing on it is needed, remove it from its cluster, which cannot be undone: ",
         Shell(f"{leave}", CONTROLLER),
         "; on the machine: ",
         Shell(f"{host.tool.reset}", host.name),

@@ -10,8 +10,9 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 
 from ..common.addresses import is_address
 from ..common.findings import Finding, fatal, warning
-from ..common.next_steps import OR, THEN_RERUN, AddHost, NextStep, Playbook, Rerun, Shell
+from ..common.next_steps import OR, THEN_RERUN, AddHost, NextStep, Playbook, Rerun
 from ..common.text_tables import host_list
+from ..verify.reversible import disable_unit, with_rollback
 from .facts import NodeInfo
 
 CHECK = "vip"
@@ -58,10 +59,11 @@ def check_removal(
             found = f"{SERVES}, and no new machine takes its place: that leaves {host_list(staying)}"
             yield warning(name, CHECK, found, takeover_step(serving))
         elif name in leaving:
-            stop = Shell("systemctl disable --now keepalived", name)
+            stop, start = disable_unit("keepalived", name)
             step = NextStep(
-                takeover_step(serving), OR, ". If other machines serve it, run ", stop, " there, ", THEN_RERUN
+                takeover_step(serving), OR, ". If other machines serve it, run ", stop, " there, ", THEN_RERUN, "."
             )
+            step = with_rollback(step, start)
             yield fatal(name, CHECK, f"{SERVES}, and no remaining machine is known to", step)
     # A lost control plane cannot say whether it served the VIP.
     if staying and control_planes and not listed and set(serving).isdisjoint(leaving):

@@ -53,6 +53,8 @@ PATIENCE_SECONDS = 3600.0
 SHORT_PATIENCE_SECONDS = 20.0
 # The eviction guard checks every few seconds.
 GUARD_SILENT_SECONDS = 120
+# A saved copy would keep the credential alive.
+NO_ROLLBACK = ". This cannot be undone, but each join by a playbook creates a new one"
 SITE = Playbook("site")
 
 
@@ -134,7 +136,9 @@ def check_tokens(tokens: Sequence[BootstrapTokenStatus], now: float) -> list[Row
         left = "never expires" if token.expires is None else f"expires in {max(token.expires - now, 0) / 60:.0f} min"
         origin = "left over from a run of this collection" if own else f"not from this collection ({token.description})"
         found = f"bootstrap token {origin}, {left}" if own or token.description else f"bootstrap token, {left}"
-        step = NextStep(Shell(f"kubectl -n kube-system delete secret bootstrap-token-{token.id}", CONTROLLER))
+        step = NextStep(
+            Shell(f"kubectl -n kube-system delete secret bootstrap-token-{token.id}", CONTROLLER), NO_ROLLBACK
+        )
         rows.append(Row("tokens", token.id, "fail" if own else "warn", found, step))
     return rows or [Row("tokens", "bootstrap tokens", "ok", "none left")]
 
@@ -143,7 +147,7 @@ def check_certs_secret(exists: bool) -> list[Row]:
     """The private keys of the CAs must not stay in the API after the last join, not even encrypted."""
     if not exists:
         return [Row("kubeadm-certs", "Secret", "ok", "none left")]
-    step = NextStep(Shell("kubectl -n kube-system delete secret kubeadm-certs", CONTROLLER))
+    step = NextStep(Shell("kubectl -n kube-system delete secret kubeadm-certs", CONTROLLER), NO_ROLLBACK)
     return [Row("kubeadm-certs", "Secret", "fail", "kube-system/kubeadm-certs still exists", step)]
 
 

@@ -90,7 +90,7 @@ def _empty_container_store(source: LogSource) -> NextStep:
         Shell(move, host),
         " Then restore the images with ",
         Playbook("site"),
-        ". Once the node works, delete the damaged copy: ",
+        ". To undo it, stop containerd and move the directories back. Once the node works, delete the damaged copy: ",
         Shell(f"rm -rf {root}/damaged.*", host),
     )
 

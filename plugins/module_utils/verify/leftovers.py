@@ -9,9 +9,10 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from ..common.next_steps import CONTROLLER, NextStep, Shell
+from ..common.next_steps import NextStep, Shell
 from ..common.report_rows import Row, names
 from .checks import SHORT_PATIENCE_SECONDS, SITE
+from .reversible import save_and_delete
 
 RELOAD_HAPROXY = "systemctl reload haproxy"
 
@@ -39,7 +40,7 @@ def check_leases(leases: Sequence[str], nodes: Collection[str]) -> list[Row]:
             f"{EXTRA_PREFIX} a Lease in kube-node-lease without its node",
             NextStep(
                 "Stop the kubelet that renews it, then ",
-                Shell(f"kubectl -n kube-node-lease delete lease {name}", CONTROLLER),
+                save_and_delete({"kind": "Lease", "metadata": {"name": name, "namespace": "kube-node-lease"}}),
             ),
         )
         for name in orphaned

@@ -17,6 +17,7 @@ from .causes import suspect
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS, SITE
 from .placement import CHECK as CAPACITY
 from .repairs import free_space
+from .reversible import with_rollback
 
 Object = Mapping[str, Any]
 CHECK = "node conditions"
@@ -84,16 +85,25 @@ def check_capacity(nodes: Sequence[Object], inventory: Collection[str]) -> Itera
         else:
             yield Row(CAPACITY, names(cordoned), "fail", found, step)
     elif any(manual.values()):
-        yield _tainted_row(manual)
+        yield _tainted_row(manual, workers)
 
 
-def _tainted_row(manual: Mapping[str, set[tuple[str, str]]]) -> Row:
+def _taint_command(node: Object, key: str, effect: str) -> str:
+    taint = next(taint for taint in node["spec"]["taints"] if (taint["key"], taint.get("effect")) == (key, effect))
+    value = f"={taint['value']}" if taint.get("value") else ""
+    return f"kubectl taint nodes {node['metadata']['name']} {key}{value}:{effect}"
+
+
+def _tainted_row(manual: Mapping[str, set[tuple[str, str]]], nodes: Mapping[str, Object]) -> Row:
     """manual: each node's taints that the inventory lacks. Different ones may be pools that were set up by hand."""
     shared = set.intersection(*manual.values())
     key, effect = min(shared or set.union(*manual.values()))
     tainted = [name for name, taints in manual.items() if (key, effect) in taints]
     remove = Shell(f"kubectl taint nodes {' '.join(tainted[:NAMES_SHOWN])} {key}:{effect}-", CONTROLLER)
+    restore = Shell(" && ".join(_taint_command(nodes[name], key, effect) for name in tainted[:NAMES_SHOWN]), CONTROLLER)
     declare = SetVariable("kube_node_taints").saying("add it to kube_node_taints")
-    step = NextStep("Remove it: ", remove, OR, ". If it is intended, ", declare, " and run ", SITE)
+    step = NextStep(
+        with_rollback(NextStep("Remove it: ", remove), restore), OR, ". If it is intended, ", declare, " and run ", SITE
+    )
     found = f"every node that runs workloads is tainted, and {key}:{effect} is not from the inventory"
     return Row(CAPACITY, names(tainted), "fail" if shared else "warn", found, step, suspect=not shared)

@@ -9,6 +9,7 @@ import shlex
 
 from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, Shell
 from ..host.component_health import LOG_PATTERN
+from .reversible import with_rollback
 
 # The namespace and the pods' label of each node agent, by the name of its DaemonSet.
 AGENTS = {
@@ -85,4 +86,5 @@ def free_space(mount: str, host: str, *, deletes_logs: bool = False) -> NextStep
 
 
 def turn_off_swap(host: str) -> NextStep:
-    return NextStep(f"On {host}: ", Shell("swapoff -a", host), ". To keep it off, run ", Playbook("site"))
+    step = NextStep(f"On {host}: ", Shell("swapoff -a", host), ". To keep it off, run ", Playbook("site"))
+    return with_rollback(step, Shell("swapon -a", host))

@@ -6,10 +6,10 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ..common.next_steps import CONTROLLER, OR, NextStep, Shell
+from ..common.next_steps import CONTROLLER, OR, THIS_HOST, NextStep, Shell
 
 Object = Mapping[str, Any]
 
@@ -17,6 +17,19 @@ Object = Mapping[str, Any]
 def with_rollback(step: str, rollback: Shell) -> NextStep:
     """For every step that removes something."""
     return NextStep(step, OR, " If that does not help, undo it: ", rollback)
+
+
+def rename_aside(paths: Sequence[str], host: str = THIS_HOST) -> NextStep:
+    """The programs that read these files ignore the new suffix."""
+    pairs = [(path, f"{path}.old") for path in paths]
+    aside = " && ".join(shlex.join(["mv", "--backup=numbered", path, renamed]) for path, renamed in pairs)
+    back = " && ".join(shlex.join(["mv", renamed, path]) for path, renamed in pairs)
+    return with_rollback(NextStep(Shell(aside, host)), Shell(back, host))
+
+
+def disable_unit(unit: str, host: str = THIS_HOST) -> tuple[Shell, Shell]:
+    """The command, and its rollback."""
+    return Shell(f"systemctl disable --now {unit}", host), Shell(f"systemctl enable --now {unit}", host)
 
 
 def kubectl(obj: Object, verb: str, *arguments: str) -> str:

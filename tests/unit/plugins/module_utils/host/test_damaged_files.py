@@ -174,7 +174,7 @@ def test_repair_deletes_only_what_the_kubelet_creates_again(tmp_path: Path) -> N
 
 
 def test_kubeconfig_is_generated_for_the_hosts_own_api_server(tmp_path: Path) -> None:
-    manifest = "image: i\ncommand:\n    - --advertise-address=192.0.2.1\n    - --secure-port=7443\n"
+    manifest = 'image: i\ncommand:\n    - --advertise-address=192.0.2.1  # LAN\n    - "--secure-port=7443"\n'
     machine = Machine(tmp_path, {SCHEDULER_CONF: "", API_MANIFEST: manifest})
     (shell,) = alternatives_of(machine.rows("cp1")[0].next_step)[0]
     assert isinstance(shell, Shell)

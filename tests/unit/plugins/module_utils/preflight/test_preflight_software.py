@@ -111,7 +111,8 @@ def test_files_of_an_older_pod_network_are_named() -> None:
     world.nodes["w1"]["origin"] = {"cni_files": ["10-calico.conflist", "calico-kubeconfig", "10-flannel.conflist"]}
     finding = world.only_finding("cni")
     assert finding.host == "w1"
-    assert finding.next_step.endswith("rm /etc/cni/net.d/10-calico.conflist")
+    path = "/etc/cni/net.d/10-calico.conflist"
+    assert finding.next_step.endswith(f"{path} {path}.old If that does not help, undo it: mv {path}.old {path}")
     # With a custom manifest, preflight cannot tell which file is the right one.
     world.cluster["kube_cni"] = "manifest"
     assert world.only_finding("cni", "warning")

@@ -113,6 +113,13 @@ def test_no_node_takes_ordinary_pods(states: str, status: str, command: str) -> 
     assert command in row.next_step
 
 
+def test_a_removed_taint_can_be_restored_with_its_value() -> None:
+    node = worker(0, "repair")
+    node["spec"]["taints"][0]["value"] = "disk"
+    (row,) = check_capacity([node], ["w0"])
+    assert "undo it: kubectl taint nodes w0 repair=disk:NoSchedule" in row.next_step
+
+
 @pytest.mark.parametrize(
     "states", ["", "pool pool", "down down virtual", "repair cordoned free", "node.kubernetes.io/disk-pressure"]
 )
