@@ -1,7 +1,7 @@
 ---
 # Approves the serving certificate requests that kubelets send when they renew, if the names and addresses match the inventory.
-# Only needed with kube_kubelet_serving_certificates. Designed to run from a timer.
-# Changes: Only those requests.
+# Only needed with kube_kubelet_serving_certificates. Schedule it if the cluster has no renewal timer.
+# Changes: Those requests, and the list of node names that the renewal timer uses.
 #   --check                      Show what would be approved
 #   -e serving_deny_others=true  Deny kubelet serving certificate requests that do not match the inventory (false)
 # `make docs` generates this comment from approve_serving_certificates.meta.yml.

@@ -14,6 +14,7 @@ argument_specs:
     imports: [verify]
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.renew_certificates -i INVENTORY
+    option_sets: [serving]
     options:
       renew_within_days:
         description: >-

@@ -156,6 +156,12 @@
         name: quorum.kubeadm.kube_monitor
         tasks_from: certificate
 
+- name: Approve the kubelets' serving certificates
+  ansible.builtin.import_playbook: phases/approve_serving.yml
+  vars:
+    serving_hosts: "{{ groups['kube_renew'] | default([]) }}"
+    serving_restarted: "{{ groups['kube_renew_kubelet'] | default([]) + groups['kube_renew_worker'] | default([]) }}"
+
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
   vars:

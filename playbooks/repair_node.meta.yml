@@ -22,6 +22,7 @@ argument_specs:
     unused_options:
       [addon_gate_seconds, addon_gates_skip, daemon_set_seconds, drain_policy, drain_seconds, drain_unmanaged, drain_wait_seconds,
        roll_after_tasks, roll_batch, roll_batches, roll_before_tasks, roll_drained_tasks, roll_only, roll_pools]
+    option_sets: [serving]
     options:
       nodes:
         description: Repair only these machines, separated by commas.

@@ -35,6 +35,12 @@
     roll_change: repair/machine
     service_stops: "{{ __inputs.stops }}"
 
+- name: Approve the kubelets' serving certificates
+  ansible.builtin.import_playbook: phases/approve_serving.yml
+  vars:
+    serving_hosts: "{{ groups['kube_repair_verified'] | default([]) }}"
+    serving_restarted: "{{ groups['kube_roll'] | default([]) }}"
+
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
   vars:

@@ -14,7 +14,7 @@ argument_specs:
       Before anything is stopped, the snapshot is verified, copied to every member, and restored next to the current
       data. If the run is interrupted, run the same command again to resume.
     examples: ansible-playbook quorum.kubeadm.restore_etcd -i INVENTORY -e snapshot=PATH
-    option_sets: [restore]
+    option_sets: [restore, serving]
     options:
       snapshot:
         description: Path of the snapshot on the controller, a control plane or an etcd host.

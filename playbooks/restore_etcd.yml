@@ -277,6 +277,12 @@
     - name: Reconcile | Update the objects
       ansible.builtin.include_tasks: tasks/restore/match_hosts.yml
 
+# The snapshot has the nodes' names and UIDs of its time.
+- name: Approve the kubelets' serving certificates
+  ansible.builtin.import_playbook: phases/approve_serving.yml
+  vars:
+    serving_hosts: "{{ groups['kube_restore_kubelet'] | default([]) }}"
+
 - name: Report | Show the next steps
   hosts: "{{ groups['kube_restore_serve'] | default([]) }}"
   gather_facts: false

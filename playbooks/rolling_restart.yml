@@ -69,6 +69,7 @@
   ansible.builtin.import_playbook: phases/roll_nodes.yml
   vars:
     roll_change: restart/node
+    service_before_uncordon: "{{ 'restart/approve_serving' if kube_kubelet_serving_certificates | bool else '' }}"
     kube_control_plane_restart_pods: "{{ lookup('quorum.kubeadm.option', 'restart_pods') | quorum.kubeadm.as_list }}"
     # Certificates are left to the renew_certificates playbook.
     kube_control_plane_renew_certificates: false

@@ -13,7 +13,7 @@ argument_specs:
     imports: [verify]
     changes_all_machines: true
     examples: ansible-playbook quorum.kubeadm.upgrade -i INVENTORY -e kube_version=VERSION
-    option_sets: [roll, drain, drain_aliases, gates, daemon_sets, upgrade]
+    option_sets: [roll, drain, drain_aliases, gates, daemon_sets, upgrade, serving]
     unused_options: [restart_pods]
     options:
       kube_version:

@@ -128,6 +128,11 @@
       retries: "{{ 60 * kube_timeout_factor | default(1) | int }}"
       delay: 2
 
+- name: Approve the kubelets' serving certificates
+  ansible.builtin.import_playbook: phases/approve_serving.yml
+  vars:
+    serving_hosts: "{{ groups['kube_upgrade_nodes'] | default([]) }}"
+
 - name: Verify
   ansible.builtin.import_playbook: verify.yml
   when: __plan.plan.later | default([]) is falsy

@@ -32,7 +32,9 @@ options:
     choices: [pending, denied]
     default: pending
   expect:
-    description: Nodes that have just joined. Waits up to O(wait_seconds) for their requests.
+    description:
+      - Nodes that have just joined or restarted. Waits up to O(wait_seconds) for their requests, and until their
+        kubelets serve a certificate.
     type: list
     elements: str
     default: []
@@ -40,6 +42,13 @@ options:
     description: Seconds to wait for the nodes in O(expect). A kubelet submits its request shortly after it joins.
     type: int
     default: 60
+  store_names:
+    description:
+      - Store O(nodes) in the ConfigMap C(kube-system/quorum-kubeadm-kubelet-names), replacing its content. The
+        certificate renewal timer approves later requests that match it.
+    type: bool
+    default: false
+    version_added: 0.6.0
   controller_step:
     description: Internal. The action plugin uses it to talk to the module on a delegate host. Tasks must not set it.
     type: dict
@@ -78,101 +87,70 @@ refused:
   type: list
   elements: dict
 missing:
-  description: Nodes in O(expect) without an approved request.
+  description: Nodes in O(expect) that have no approved request and serve no certificate.
   returned: success
   type: list
   elements: str
 """
 
 from typing import Any
-from urllib.parse import quote
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import kubelet_csr
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import ARGUMENTS, KubeApi, node_path, open_api
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import kubelet_approval, kubelet_csr
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import ARGUMENTS, KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.csr_parser import parse_csr
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.host_steps import OPTION, STEP_ARGUMENT, RunStep
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubelet_csr import AllowedNames
 
 POLL_SECONDS = 1.0
 APPROVER = "quorum.kubeadm"
-GONE = 404
-CONFLICT = 409
 Object = dict[str, Any]
-
-
-def send_decision(api: KubeApi, name: str, patch: Object) -> bool:
-    """Send the decision. Returns False when the request was changed or deleted in the meantime."""
-    try:
-        api.patch(f"{kubelet_csr.PATH}/{quote(name, safe='')}/approval", patch)
-    except ApiError as exc:
-        if exc.status in (GONE, CONFLICT):
-            return False
-        raise
-    return True
-
-
-def read_requests(api: KubeApi) -> Object:
-    """Return the pending requests, the cluster's nodes, and the users who already have a certificate."""
-    listed = api.list(kubelet_csr.PATH, {"fieldSelector": f"spec.signerName={kubelet_csr.SIGNER}"})
-    pending = [found for found in listed if kubelet_csr.is_pending(found)]
-    return {
-        "pending": pending,
-        "nodes": [node["metadata"]["name"] for node in api.list(node_path())] if pending else [],
-        "issued": [found["spec"].get("username") for found in listed if (found.get("status") or {}).get("certificate")],
-    }
 
 
 def run_step(api: KubeApi, step: Object) -> Object:
     """Run one step on the machine that can reach the API."""
     if step["name"] == "read":
-        return read_requests(api)
-    return {"stored": [name for name, patch in step["patches"].items() if send_decision(api, name, patch)]}
-
-
-def decide_pending(
-    run: RunStep, observed: Object, known: dict[str, AllowedNames], *, deny: bool
-) -> tuple[set[str], list[Object], bool]:
-    """Decide all pending requests. Returns the approved nodes, the refused requests, and whether anything changed."""
-    nodes = set(observed["nodes"])
-    patches: dict[str, Object] = {}
-    valid: dict[str, str] = {}
-    refused: list[Object] = []
-    for found in observed["pending"]:
-        request = parse_csr(found)
-        why = kubelet_csr.problems(request, known, nodes)
-        if not why:
-            valid[request.name] = request.node
-            patches[request.name] = kubelet_csr.approval(found, APPROVER)
-            continue
-        refused.append({"name": request.name, "user": ascii(request.user)[1:-1], "why": "; ".join(why)})
-        if deny:
-            patches[request.name] = kubelet_csr.denial(found, why, APPROVER)
-    stored = run({"name": "decide", "patches": patches})["stored"] if patches else []
-    return {valid[name] for name in stored if name in valid}, refused, bool(stored)
+        return kubelet_approval.read_requests(api)
+    if step["name"] == "probe":
+        serving, is_waiting = kubelet_approval.probe_kubelets(api, step["nodes"])
+        return {"serving": serving, "is_waiting": is_waiting}
+    if step["name"] == "store":
+        return {"changed": kubelet_approval.store_names(api, step["nodes"])}
+    return {"stored": kubelet_approval.send_decisions(api, step["patches"])}
 
 
 def coordinate(params: dict[str, Any], run: RunStep, *, check_mode: bool) -> dict[str, Any]:
-    """The controller's part: decide pending requests until every expected node is approved or the wait times out."""
+    """The controller's part: decide pending requests until every expected kubelet serves or the wait times out."""
     known = kubelet_csr.parse_allowed_names(params["nodes"])
-    missing = set(params["expect"])
+    expected = set(params["expect"])
+    missing = set(expected)
     approved: set[str] = set()
     refused: dict[str, Object] = {}
     changed = False
     for _attempt in polling.attempts(params["wait_seconds"], POLL_SECONDS):
         observed = run({"name": "read"})
-        newly_approved, others, decided = decide_pending(run, observed, known, deny=params["others"] == "denied")
-        approved |= newly_approved
-        refused |= {request["name"]: request for request in others}
-        changed |= decided
+        deny = params["others"] == "denied"
+        decisions = kubelet_approval.decide(observed, known, parse_csr, approver=APPROVER, deny=deny)
+        stored = run({"name": "decide", "patches": decisions.patches})["stored"] if decisions.patches else []
+        approved |= decisions.approved_nodes(stored)
+        refused |= {request["name"]: request for request in decisions.refused}
+        changed |= bool(stored)
         missing = {name for name in missing - approved if f"{kubelet_csr.USER}{name}" not in observed["issued"]}
-        if not missing or check_mode:
+        if not expected or check_mode:
             break
+        # An approved request proves little: it may be from the machine that was replaced, or from before a restart.
+        probed = run({"name": "probe", "nodes": sorted(expected)})
+        expected.difference_update(probed["serving"])
+        missing &= expected
+        if not missing and not probed["is_waiting"]:
+            break
+    if params.get("store_names"):
+        changed |= run({"name": "store", "nodes": params["nodes"]})["changed"]
     not_approved = [refused[name] for name in sorted(refused)]
-    return {"changed": changed, "approved": sorted(approved), "refused": not_approved, "missing": sorted(missing)}
+    result = {"changed": changed, "approved": sorted(approved), "refused": not_approved, "missing": sorted(missing)}
+    return result | ({"msg": kubelet_approval.explain_missing(missing, not_approved)} if missing else {})
 
 
 SPEC: dict[str, Any] = dict(
@@ -181,6 +159,7 @@ SPEC: dict[str, Any] = dict(
     others={"type": "str", "choices": ["pending", "denied"], "default": "pending"},
     expect={"type": "list", "elements": "str", "default": []},
     wait_seconds={"type": "int", "default": 60},
+    store_names={"type": "bool", "default": False},
     **STEP_ARGUMENT,
 )
 

@@ -13,6 +13,7 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.timer_kubelets import approve_kubelets
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
 from ansible_collections.quorum.kubeadm.plugins.modules import kubelet_serving_csr
 from tests.ansible_run import run_tasks
@@ -156,3 +157,21 @@ def test_a_request_that_was_replaced_after_validation_is_not_approved(
     assert steps == ["read", "decide"]
     assert (result["changed"], result["approved"]) == (False, [])
     assert conditions(cluster) == {"swapped": []}
+
+
+def test_the_timer_approves_what_matches_the_stored_names(
+    cluster: Cluster, kubeconfig: Path, module: Run, asks: Any
+) -> None:
+    cluster.kubectl("delete", "csr", "--all")
+    runs = [
+        module("kubelet_serving_csr", check=check, nodes=ADDRESSES, store_names=True) for check in (True, False, False)
+    ]
+    assert [run["changed"] for run in runs] == [True, True, False]
+    for number, wish in enumerate(forged()):
+        if wish.user == wish.user.strip():
+            asks(wish, f"forged-{number}")
+    assert asks(next(iter(honest())), "good") == 201
+    api = open_api({"kubeconfig": str(kubeconfig), "endpoints": [], "timeout": 30}, dry_run=False)
+    assert approve_kubelets(lambda: api).failed
+    assert {name: found for name, found in conditions(cluster).items() if found} == {"good": ["Approved"]}
+    cluster.kubectl("delete", "configmap", "--namespace=kube-system", "quorum-kubeadm-kubelet-names")

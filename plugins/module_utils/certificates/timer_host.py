@@ -38,12 +38,14 @@ from .host import RenewalHost, RenewalSettings
 from .host_renewal_plan import HostRenewalPlan, RenewalFacts
 from .host_renewal_run import RenewalRunner
 from .inventory import ETCD
+from .timer_kubelets import ApprovalReport, approve_kubelets, requests_certificates
 from .timer_plan import TIMER_STAGES, UNIT, TimerConfig
 from .timer_safety import ClusterClients, RestartSafetyCheck
 
 LOCAL_ETCD = "https://127.0.0.1:2379"
 API_CLIENT = "/etc/kubernetes/pki/apiserver-etcd-client"
 CONFIG_MAP = "/api/v1/namespaces/kube-system/configmaps/kubeadm-config"
+KUBELET_CONFIG = "/var/lib/kubelet/config.yaml"
 CRI_SOCKET = "unix:///run/containerd/containerd.sock"
 # How long a node must stay healthy, and the timeout for that. Upgrades use the same values.
 STABLE_SECONDS, SETTLE_SECONDS = 15.0, 180.0
@@ -142,6 +144,11 @@ class TimerHost:
         with operation(timeout) as lock:
             host = LockedRenewalHost(self._settings(documents), timeout, lock, self._held.require)
             RenewalRunner(host, timeout).run(plan, TIMER_STAGES)
+
+    def approve_kubelets(self) -> ApprovalReport:
+        if not requests_certificates(KubeadmHost().read_text(KUBELET_CONFIG)):
+            return ApprovalReport()
+        return approve_kubelets(lambda: self._api(30))
 
     def wait_until_stable(self) -> None:
         node = self._api(30).get(node_path(self._config.host))

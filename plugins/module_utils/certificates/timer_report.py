@@ -7,12 +7,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from ..common.prometheus import gauge
 from ..common.times import format_minute
 from .certificate import NOT_AFTER, SERVED_IS_FILE
 from .host_renewal_plan import InstalledCertificate
+from .timer_kubelets import ApprovalReport
 from .timer_plan import MANUAL_COMMAND
 
 NOTHING, RENEWED, LATER, FAILED = "nothing", "renewed", "later", "failed"
@@ -28,11 +29,12 @@ class TimerReport:
     steps: tuple[str, ...] = ()  # completed or postponed
     reason: str = ""  # the run that is in progress, or the error
     manual_steps: tuple[str, ...] = ()  # what the user has to do
+    kubelets: ApprovalReport = field(default_factory=ApprovalReport)
 
     @property
     def failed(self) -> bool:
         """Whether the user has to do something."""
-        return self.result == FAILED or bool(self.manual_steps)
+        return self.result == FAILED or bool(self.manual_steps) or self.kubelets.failed
 
 
 def journal_lines(report: TimerReport, certificates: Iterable[InstalledCertificate]) -> list[str]:
@@ -48,8 +50,9 @@ def journal_lines(report: TimerReport, certificates: Iterable[InstalledCertifica
         FAILED: report.reason,
     }[report.result]
     if not report.manual_steps:
-        return [text]
-    return [text, f"Manual action needed: {'; '.join(report.manual_steps)}. Next: {MANUAL_COMMAND}"]
+        return [text, *report.kubelets.lines]
+    manual = f"Manual action needed: {'; '.join(report.manual_steps)}. Next: {MANUAL_COMMAND}"
+    return [text, manual, *report.kubelets.lines]
 
 
 def metrics(report: TimerReport, certificates: Iterable[InstalledCertificate], now: float) -> str:

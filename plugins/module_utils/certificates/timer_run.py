@@ -3,14 +3,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """One run of the renewal timer: plan, take the cluster lock, plan again, run the safety checks, and renew.
 
-Nothing changes without the lock, with one exception: static pods stopped by an interrupted renewal are started first.
-One of them may be the only API server, which is needed to take the lock.
+The host does not change without the lock, with one exception: static pods stopped by an interrupted renewal are started
+first. One of them may be the only API server, which is needed to take the lock.
+
+The kubelets' requests are approved afterwards, even if nothing was due or the renewal has failed.
 """
 
 from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import Any, Protocol
 
@@ -26,6 +29,7 @@ from .host_renewal_plan import (
     RenewalRequest,
     certificate_validity,
 )
+from .timer_kubelets import ApprovalReport
 from .timer_plan import MANUAL_COMMAND, TimerConfig, TimerPlan, plan_timer_run
 from .timer_report import FAILED, LATER, NOTHING, RENEWED, ROTATING, TimerReport
 
@@ -68,6 +72,9 @@ class TimerIo(Protocol):
 
     def wait_until_stable(self) -> None: ...
 
+    def approve_kubelets(self) -> ApprovalReport:
+        """Approve the kubelets' requests for serving certificates."""
+
 
 def run(
     io: TimerIo,
@@ -77,10 +84,12 @@ def run(
 ) -> TimerReport:
     """Run the timer once. Errors are returned in the report."""
     try:
-        return _run(io, config, clock, sleep)
+        report = _run(io, config, clock, sleep)
     except KubeadmError as exc:
         hint = "" if str(MANUAL_COMMAND) in str(exc) else f". To renew manually: {MANUAL_COMMAND}"
-        return TimerReport(FAILED, reason=f"{exc}{hint}")
+        report = TimerReport(FAILED, reason=f"{exc}{hint}")
+    # A CA rotation reissues the kubelets' certificates itself, and a leaked CA could impersonate any kubelet.
+    return report if report.result == ROTATING else replace(report, kubelets=io.approve_kubelets())
 
 
 def _run(io: TimerIo, config: TimerConfig, clock: Callable[[], float], sleep: Callable[[float], None]) -> TimerReport:

@@ -10,26 +10,18 @@ import binascii
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
-from .kubelet_csr import KubeletCsr, Pkcs10Request
+from . import kubelet_csr
+from .kubelet_csr import MAX_REQUEST_BYTES, KubeletCsr, Pkcs10Request
 
 if TYPE_CHECKING:
     from cryptography import x509
 
 PEM_HEADER = b"-----BEGIN CERTIFICATE REQUEST-----"
-# A real kubelet's request is smaller than 2 KiB.
-MAX_BYTES = 16 * 1024
 
 
 def parse_csr(csr: Mapping[str, Any]) -> KubeletCsr:
-    """Parse a CertificateSigningRequest. If its PEM is unreadable, `request` is None and it is never approved."""
-    spec = csr["spec"]
-    return KubeletCsr(
-        name=str(csr["metadata"]["name"]),
-        user=str(spec.get("username") or ""),
-        groups=tuple(map(str, spec.get("groups") or [])),
-        usages=tuple(map(str, spec.get("usages") or [])),
-        request=parse_request(str(spec.get("request") or "")),
-    )
+    """Parse a CertificateSigningRequest, and verify its signature."""
+    return kubelet_csr.parse_csr(csr, parse_request)
 
 
 def parse_request(request_b64: str) -> Pkcs10Request | None:
@@ -38,7 +30,7 @@ def parse_request(request_b64: str) -> Pkcs10Request | None:
         pem = base64.b64decode(request_b64, validate=True).strip()
     except (binascii.Error, ValueError):
         return None
-    if len(pem) > MAX_BYTES or pem.count(b"-----BEGIN") != 1 or not pem.startswith(PEM_HEADER):
+    if len(pem) > MAX_REQUEST_BYTES or pem.count(b"-----BEGIN") != 1 or not pem.startswith(PEM_HEADER):
         return None
     from cryptography import x509  # noqa: PLC0415 - hosts import this file but lack the package
 

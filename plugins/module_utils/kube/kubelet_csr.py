@@ -10,7 +10,7 @@ trusted, not even the addresses in its Node object. Only the inventory decides w
 from __future__ import annotations
 
 import ipaddress
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -28,6 +28,8 @@ USAGES = (
 )
 CURVES = frozenset({"secp256r1", "secp384r1", "secp521r1"})
 MIN_RSA_BITS = 2048
+# A real kubelet's request is smaller than 2 KiB.
+MAX_REQUEST_BYTES = 16 * 1024
 SHOWN = 80
 DECIDED = ("Approved", "Denied", "Failed")
 Object = Mapping[str, Any]
@@ -74,6 +76,18 @@ class AllowedNames:
 
     dns_names: frozenset[str]
     addresses: frozenset[bytes]
+
+
+def parse_csr(csr: Object, parse: Callable[[str], Pkcs10Request | None]) -> KubeletCsr:
+    """Parse a CertificateSigningRequest. If `parse` cannot read its PEM, `request` is None and it is never approved."""
+    spec = csr["spec"]
+    return KubeletCsr(
+        name=str(csr["metadata"]["name"]),
+        user=str(spec.get("username") or ""),
+        groups=tuple(map(str, spec.get("groups") or [])),
+        usages=tuple(map(str, spec.get("usages") or [])),
+        request=parse(str(spec.get("request") or "")),
+    )
 
 
 def parse_allowed_names(given: Mapping[str, Collection[str]]) -> dict[str, AllowedNames]:

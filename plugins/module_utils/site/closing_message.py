@@ -19,6 +19,7 @@ from .ssh_login import SshLogin
 
 Variables = Mapping[str, Any]
 RENEWAL, RENEWAL_DOWNTIME = "kube_certificates_renewal_timer", "kube_certificates_renewal_allow_downtime"
+SERVING = "kube_kubelet_serving_certificates"
 INGRESS_NAMES = ("traefik", "ingress")
 
 
@@ -76,7 +77,12 @@ def _renewal(control_planes: Sequence[Variables]) -> Iterator[Suggestion]:
     missing = [name for name in needed if not all(_is_on(host, name) for host in control_planes)]
     if missing:
         settings: list[Any] = [part for name in missing for part in (" and ", SetVariable(name, True))][1:]
-        step = NextStep("Renew certificates before they expire: ", *settings, " (docs/certificates.md)")
+        purpose = "Renew certificates before they expire: "
+        # One control plane with the timer approves for all nodes.
+        has_timer = any(_is_on(host, RENEWAL) for host in control_planes)
+        if not has_timer and any(_is_on(host, SERVING) for host in control_planes):
+            purpose = "Renew certificates and approve the kubelets' next ones, or kubectl logs stops working: "
+        step = NextStep(purpose, *settings, " (docs/certificates.md)")
         yield Suggestion("certificate renewal (docs/certificates.md)", step)
 
 

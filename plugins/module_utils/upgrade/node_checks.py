@@ -7,16 +7,21 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from ..common.findings import Finding
+from ..common.findings import Finding, warning
+from ..common.next_steps import NextStep, SetVariable
 from ..common.version import parse_version
 from ..operation.checks import Snapshot
 from ..operation.snapshot import CONTROL_PLANE
 from ..site import live_inputs
 from ..site.node_address import check_address, lost_addresses, settings_before_move
+from ..site.running_settings import ControlPlaneSettings, extra_args
+from ..site.setting_documents import API
 from . import host_checks, removed_features
 from .cluster import deprecated_findings
 from .facts import parse_upgrade_facts
 from .operations import NodeOperation
+
+KUBELET_CA = "kubelet-certificate-authority"
 
 
 def check_hosts(
@@ -45,3 +50,23 @@ def check_inventory(snapshot: Snapshot, operation: NodeOperation) -> Iterator[Fi
         if facts.settings and CONTROL_PLANE in machine.roles:
             settings = settings_before_move(facts.settings, facts) if lost_addresses(facts) else facts.settings
             yield from live_inputs.find_differences(machine.name, settings, playbook)
+            if operation.RUNS_KUBEADM:
+                yield from check_kubelet_verification(settings)
+
+
+def check_kubelet_verification(settings: ControlPlaneSettings) -> Iterator[Finding]:
+    """The control planes go first, so their API servers would reject the kubelets that have not restarted yet."""
+    desired, running = settings.desired, settings.running
+    verifies = extra_args(desired.cluster, API).get(KUBELET_CA)
+    requests = desired.kubelet.get("serverTLSBootstrap")
+    if verifies and requests and running.kubelet and not running.kubelet.get("serverTLSBootstrap"):
+        edit = SetVariable("kube_control_plane_api_server_args").saying(
+            f'set {KUBELET_CA} to "" in kube_control_plane_api_server_args'
+        )
+        yield warning(
+            "",
+            "serving-certificates",
+            "the API servers start to verify the kubelets, so kubectl logs and exec fail on each node until it has "
+            "restarted and its certificate is approved. Pods keep running",
+            NextStep("To avoid that, ", edit, " for a first rolling_restart (docs/certificates.md)"),
+        )

@@ -16,6 +16,7 @@ from ..common.urls import https_url
 from ..errors import ApiError, InputError, UnreachableError
 from ..kube.bootstrap_tokens import SECRET_PREFIX, public_part
 from ..kube.client import KubeApi
+from ..kube.kubelet_approval import probe_kubelets
 from ..kube.node import Node, read_node
 from ..kube.node_heartbeat import LEASES
 from .addons import ANY_RECORD, DEPLOYMENTS, check_addons
@@ -100,7 +101,9 @@ class ClusterChecks:
             return [row, *self._apis()]
         rows = check_nodes(self.nodes, self.expected) + check_zones(self.nodes, self.expected) + self._apis()
         rows = fail_removed(rows + check_leases(leases, [node.name for node in self.nodes]), self.expected.absent)
-        rows += endpoints + check_serving_certificates(requests, self.expected.nodes)
+        rows += endpoints + check_serving_certificates(
+            requests, self.expected.nodes, lambda names: self._serving(api, names)
+        )
         rows += check_cloud_provider(self._own_nodes(), dns)
         rows += (
             []
@@ -170,6 +173,11 @@ class ClusterChecks:
             return choose_nodes(candidates, self.expected.control_planes, self.sample, self.joined, self.turn)
 
         return self.probe.rows(choose, ready, late)
+
+    def _serving(self, api: KubeApi, names: Sequence[str]) -> list[str]:
+        """The nodes whose kubelet has a valid serving certificate. One that is down would cost a timeout."""
+        ready = {node.name for node in self.nodes if node.ready}
+        return probe_kubelets(api, [name for name in names if name in ready])[0]
 
     def _own_nodes(self) -> list[Node]:
         known = set(self.expected.nodes)

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import Any
 
 from ..common.next_steps import NextStep, Playbook
@@ -15,16 +15,23 @@ from .checks import SHORT_PATIENCE_SECONDS
 
 CSRS = f"{PATH}?fieldSelector=spec.signerName%3D{SIGNER.replace('/', '%2F')}"
 APPROVE = NextStep("Run ", Playbook("approve_serving_certificates"))
+AWAIT_TIMER = NextStep(APPROVE, ", unless the renewal timer is enabled and approves it tonight")
 SIGN = "Check the log of kube-controller-manager, which signs it, and the CA key on that control plane"
 
 
-def check_serving_certificates(requests: Iterable[Mapping[str, Any]], nodes: Collection[str]) -> list[Row]:
-    """Report pending CSRs. `kubectl logs` and `exec` fail until a kubelet has its first serving certificate."""
+def check_serving_certificates(
+    requests: Iterable[Mapping[str, Any]],
+    nodes: Collection[str],
+    serving: Callable[[list[str]], Collection[str]] = lambda _nodes: (),
+) -> list[Row]:
+    """Report pending CSRs. serving: selects the nodes whose kubelet has a valid certificate meanwhile."""
     all_requests = list(requests)
     waiting = {requesting_node(one) for one in all_requests if is_pending(one)}
     unsigned = {requesting_node(one) for one in all_requests if not is_pending(one) and _approved(one)}
     known = sorted(user for user in waiting if user in nodes)
-    rows = [
+    renewing = serving(known)
+    blocked = [node for node in known if node not in renewing]
+    return [
         Row(
             "serving-certificates",
             names(subjects),
@@ -34,7 +41,8 @@ def check_serving_certificates(requests: Iterable[Mapping[str, Any]], nodes: Col
             SHORT_PATIENCE_SECONDS if status == "fail" else 0,
         )
         for subjects, status, found, step in (
-            (known, "fail", "its serving certificate is waiting for approval", APPROVE),
+            (blocked, "fail", "its serving certificate is waiting for approval", APPROVE),
+            (sorted(renewing), "warn", "its next serving certificate is waiting for approval", AWAIT_TIMER),
             (
                 sorted(waiting - set(known)),
                 "warn",
@@ -45,9 +53,6 @@ def check_serving_certificates(requests: Iterable[Mapping[str, Any]], nodes: Col
         )
         if subjects
     ]
-    if rows or not all_requests:
-        return rows
-    return [Row("serving-certificates", "kubelets", "ok", f"{len(all_requests)} requests, none pending")]
 
 
 def requesting_node(csr: Mapping[str, Any]) -> str:

@@ -43,6 +43,7 @@ argument_specs:
       - Installs a tool and a systemd timer that renew certificates with the same code and safety checks as C(renew_certificates),
         but without Ansible. The timer changes nothing while another run holds the cluster lock. It is stopped if
         O(kube_certificates_renewal_timer=false).
+      - With C(kube_kubelet_serving_certificates), it also approves the kubelets' requests that match a known node.
       - Expired certificates, and certificates that another host's CA must sign, still need the playbook. They are listed in the
         journal of C(quorum-kubeadm-certificates).
     options:

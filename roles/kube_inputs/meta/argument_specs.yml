@@ -114,7 +114,7 @@ argument_specs:
         description:
           - Give kubelets serving certificates from the cluster CA, and have the API servers verify them. Kubernetes does not
             approve these requests automatically, so C(site) approves those that match the inventory. Kubelets renew them once a
-            year, and you must then run C(approve_serving_certificates).
+            year. The renewal timer approves those requests. Without it, you must run C(approve_serving_certificates).
           - If disabled, each kubelet uses a self-signed certificate, which the API servers do not verify.
         type: bool
         default: false

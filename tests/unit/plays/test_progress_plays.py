@@ -23,7 +23,6 @@ CLUSTER_ROWS = (
     ("nodes", NODES, "5 Ready at v1.37.3"),
     *(("api", name, "https://192.0.2.21:6443 ready in 9 ms") for name in ("cp1", "cp2", "cp3", "VIP")),
     ("leases", "node leases", "5, each with its node"),
-    ("serving-certificates", "kubelets", "5 requests, none pending"),
     ("tokens", "bootstrap tokens", "none left"),
     ("kubeadm-certs", "Secret", "none left"),
     ("etcd data", "cp1, cp2, cp3", "no member starts without its data"),

@@ -17,11 +17,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.host_r
     RenewalFacts,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.host_renewal_run import RenewalRunner
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.timer_kubelets import ApprovalReport
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.timer_plan import (
     MANUAL_COMMAND,
     TIMER_STAGES,
     TimerConfig,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.timer_report import journal_lines
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.timer_run import Documents, run
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock import LockHolder
@@ -42,6 +44,7 @@ class FakeTimerHost:
     claimed: int = 0  # number of checks during which another run holds the host
     validity: str = "8760h"
     done: list[str] = field(default_factory=list)
+    kubelets: ApprovalReport = field(default_factory=ApprovalReport)
     clock: FakeClock = field(default_factory=FakeClock)
 
     def now(self) -> datetime:
@@ -89,6 +92,9 @@ class FakeTimerHost:
     def wait_until_stable(self) -> None:
         self.done.append("settle")
 
+    def approve_kubelets(self) -> ApprovalReport:
+        return self.kubelets
+
     def run(self) -> Any:
         return run(self, CONFIG, self.clock.now, self.clock.sleep)
 
@@ -124,6 +130,16 @@ def test_result_and_changes(days: float, more: dict[str, Any], result: str, done
         assert host.facts() == before
     if result == "failed":
         assert str(MANUAL_COMMAND) in report.reason, "an error names the way that always works"
+
+
+@pytest.mark.parametrize(
+    ("days", "more"), [(200, {}), (10, {}), (10, {"locked": 99}), (10, {"refused": "restart"}), (-1, {})]
+)
+def test_kubelets_are_approved_whatever_becomes_of_the_renewal(days: float, more: dict[str, Any]) -> None:
+    refusal = ApprovalReport(("Did not approve",), failed=True)
+    report = FakeTimerHost(FakeRenewalHost(left=timedelta(days=days)), kubelets=refusal, **more).run()
+    assert report.failed
+    assert journal_lines(report, ())[-1] == "Did not approve"
 
 
 def test_second_run_has_nothing_to_do() -> None:

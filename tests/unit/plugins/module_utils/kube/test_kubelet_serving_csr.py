@@ -97,4 +97,10 @@ def test_verify_tells_who_waits() -> None:
     assert [(row.status, row.subject) for row in check([ours], [NODE])] == [("fail", NODE)]
     assert [(row.status, row.subject) for row in check([foreign], [NODE])] == [("warn", "somebody\\n")]
     assert ["not signed" in row.found for row in check([approved], [NODE])] == [True]
-    assert [row.status for row in check([signed], [NODE])] == ["ok"]
+    assert check([signed], [NODE]) == []
+
+
+def test_verify_only_warns_while_the_current_certificate_works() -> None:
+    requests = [CsrCase("x").seen("a"), CsrCase("x", user=f"system:node:{OTHER}").seen("b")]
+    rows = verify_serving.check_serving_certificates(requests, [NODE, OTHER], lambda _nodes: [NODE])
+    assert [(row.status, row.subject) for row in rows] == [("fail", OTHER), ("warn", NODE)]
