@@ -2,11 +2,12 @@
 # Renews certificates that are due, one control plane at a time, with the same safety checks as an upgrade. Restarts the
 # components that use them, and checks that the new certificates are served. Works with expired certificates and without the API.
 # Changes: Certificates that are due, and components that still use older ones.
-#   --check                    Print the plan
-#   -e renew_within_days=DAYS  Renew certificates that expire within this many days (90)
-#   -e renew_all=true          Renew all certificates, due or not (false)
-#   -e renew_valid_days=DAYS   Lifetime of the new certificates, or 0 for kube_certificate_valid_days (0)
-#   -e allow_downtime=true     Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   --check                      Print the plan
+#   -e renew_within_days=DAYS    Renew certificates that expire within this many days (90)
+#   -e renew_all=true            Renew all certificates, due or not (false)
+#   -e renew_valid_days=DAYS     Lifetime of the new certificates, or 0 for kube_certificate_valid_days (0)
+#   -e allow_downtime=true       Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e serving_deny_others=true  Deny kubelet serving certificate requests that do not match the inventory (false)
 # It also accepts the options of verify.
 # `make docs` generates this comment from renew_certificates.meta.yml.
 

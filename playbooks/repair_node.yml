@@ -5,10 +5,11 @@
 # pod addresses, and writes a broken manifest of the scheduler or controller manager again. It gives a local proxy the control
 # planes that it has missed. It deletes a kubelet's damaged checkpoint or serving certificate. On a full disk, it deletes rotated
 # container logs and old journal files, if that frees enough space.
-#   --check                Print what was found, and its repair
-#   -e nodes=w1,w2         Repair only these machines, separated by commas (all)
-#   -e repair_files=PATHS  Instead, undo manual changes to these files, separated by commas, and restart what reads them
-#   -e repair_source=HOST  Copy the files from this machine
+#   --check                      Print what was found, and its repair
+#   -e nodes=w1,w2               Repair only these machines, separated by commas (all)
+#   -e repair_files=PATHS        Instead, undo manual changes to these files, separated by commas, and restart what reads them
+#   -e repair_source=HOST        Copy the files from this machine
+#   -e serving_deny_others=true  Deny kubelet serving certificate requests that do not match the inventory (false)
 # It also accepts the options of verify.
 # `make docs` generates this comment from repair_node.meta.yml.
 

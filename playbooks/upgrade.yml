@@ -27,6 +27,7 @@
 #   -e upgrade_allow_deprecated_apis=true     Continue even if clients still use APIs that the target version removes (false)
 #   -e upgrade_record_directory=DIR           Directory on the controller for the record of the run (.upgrades next to the inventory)
 #   -e upgrade_availability_file=FILE         JSON output of an availability prober, to include in the record
+#   -e serving_deny_others=true               Deny kubelet serving certificate requests that do not match the inventory (false)
 # It also accepts the options of verify.
 # `make docs` generates this comment from upgrade.meta.yml.
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 from pathlib import Path
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import merge
-from tests.unit.admin_kubeconfigs import admin_conf
 from tests.unit.plays.rehearsal import Rehearsal
 from tests.unit.plays.test_power_plays import powered
 from tests.unit.plays.test_renewal_plays import ENDED, expiring, look
@@ -55,9 +54,8 @@ def test_a_renewal_waits_for_the_rejoined_worker_and_leaves_a_failure_to_verify(
 def test_a_limited_join_stores_the_names_of_all_nodes(tmp_path: Path) -> None:
     ca_pem = new_ca(tmp_path)
     plays = simulated(tmp_path, ca_pem)(change=new(("w3", "worker", "10.0.0.43")))
-    (plays.folder / "kubeconfig").write_bytes(admin_conf(ca_pem))
     plays.variables |= SERVING
-    assert plays.play("site", "--limit", "w3") == 0, plays.output[-3000:]
+    assert plays.play("site", "--limit", "w3,cp1") == 0, plays.output[-3000:]
     assert approvals(plays) == [(["w3"], True)]
     assert sorted(plays.of("kubelet_serving_csr")[0].arguments["nodes"]) == [*PLANES, *WORKERS, "w3"]
 
