@@ -72,8 +72,7 @@ class Mistakes:
         invalid = {
             name: (options[option], allowed)
             for option, (name, kind, allowed) in LAYOUT_OPTIONS.items()
-            if option in options
-            and ArgumentSpecValidator({name: {"type": kind}}).validate({name: options[option]}).error_messages
+            if option in options and not _has_type(options[option], kind)
         }
         vip = str(options.get("vip") or "")
         # Even with a preflight, the run connects to the VIP's URL first.
@@ -109,6 +108,13 @@ class Mistakes:
         more = f" and {len(places) - PLACES_SHOWN} more" if len(places) > PLACES_SHOWN else ""
         text = f"{finding.next_step}. See {', '.join(places[:PLACES_SHOWN])}{more}"
         return replace(finding, next_step=NextStep.of(text, alternatives))
+
+
+def _has_type(value: object, kind: str) -> bool:
+    """Ansible accepts an empty value only for an optional argument."""
+    return (
+        not ArgumentSpecValidator({"value": {"type": kind, "required": True}}).validate({"value": value}).error_messages
+    )
 
 
 def _names(finding: Finding) -> list[str]:

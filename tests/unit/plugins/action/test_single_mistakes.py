@@ -150,6 +150,7 @@ MISTAKES = [
     setting("kube_vip=10.0.0.100 ; the VIP", "set kube_vip to 10.0.0.100."),
     setting("kube_vip=10.0.0.100:6443", "Remove :6443: set kube_vip to 10.0.0.100."),
     setting("kube_vip=https://10.0.0.100:6443", "Remove https:// and :6443: set kube_vip to 10.0.0.100."),
+    setting("kube_api_port=None", "an integer from 1 to 65535"),
     setting("kube_vip=10.0.0.1000", "an IP address like"),
     setting("kube_vip=10.0.9.100", "not in any of its subnets"),
     setting("kube_vip=10.0.0.41", "is the VIP"),
