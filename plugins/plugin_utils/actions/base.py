@@ -13,6 +13,7 @@ from ansible.plugins.action.normal import ActionModule as NormalAction
 from ansible.plugins.loader import connection_loader, test_loader
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.login_errors import NOT_ROOT
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import every_machine
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.down_hosts import (
     SshRecord,
     connecting,
@@ -24,6 +25,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.timeout_fac
 # Ansible imports an action plugin before it forks a worker per host. Loading these here saves every worker the import.
 connection_loader.get("ssh", class_only=True)
 test_loader.get("defined")
+
+NOT_ROOT_WARNING = "Ansible does not run as root on every host. Set `ansible_become: true` for those with another login"
 
 
 class CollectionAction(TimeoutsAction):
@@ -43,13 +46,20 @@ class CollectionAction(TimeoutsAction):
             kwargs["module_args"] = self.with_timeouts(module, self._task.args if arguments is None else arguments)
         task_vars = kwargs.get("task_vars") or {}
         with self._unless_down(task_vars) as record:
-            # A task may be delegated to a machine outside the cluster, such as kube_api_via, which needs no root.
-            if record and not (
-                self._connection.become or self._task.delegate_to or record.logs_in_as_root(self._connection)
-            ):
+            if record and self._lacks_root(record, task_vars):
+                # Many tasks ignore their errors. Ansible prints the same warning only once.
+                self._display.warning(NOT_ROOT_WARNING)
                 return {"failed": True, "msg": NOT_ROOT}
             result = super()._execute_module(*args, **kwargs)
         return add_old_results(module, result)
+
+    def _lacks_root(self, record: SshRecord, task_vars: Mapping[str, Any]) -> bool:
+        """A task may be delegated to a machine outside the cluster, such as kube_api_via, which needs no root."""
+        if self._connection.become:
+            return False
+        delegate = self._task.delegate_to
+        is_outside = delegate and delegate not in every_machine(task_vars.get("groups", {}))
+        return not (is_outside or record.logs_in_as_root(self._connection))
 
     def _unless_down(self, task_vars: Mapping[str, Any]) -> AbstractContextManager[SshRecord | None]:
         playbook = running_playbook(task_vars)

@@ -18,6 +18,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.login_errors import ENABLE_BECOME, NOT_ROOT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import members_of
@@ -34,6 +35,8 @@ def member_with_quorum(hosts: Sequence[str], hostvars: Mapping[str, Any]) -> str
     for name in hosts:
         if (result_of(hostvars[name], [ETCD_SPACE_STATUS]).get("etcd") or {}).get("linearizable"):
             return name
+    if unread := [name for name in hosts if NOT_ROOT in str(result_of(hostvars[name], [ETCD_SPACE_STATUS]).get("msg"))]:
+        raise RefusedError(NOT_ROOT, where=", ".join(unread), next_step=ENABLE_BECOME)
     raise RefusedError(
         "No etcd member has quorum. Nothing was changed",
         where=", ".join(hosts),

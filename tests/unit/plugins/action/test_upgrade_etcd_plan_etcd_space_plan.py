@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.login_errors import NOT_ROOT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
@@ -56,3 +57,8 @@ def test_space_is_freed_only_through_a_member_with_quorum() -> None:
     assert member_with_quorum(list(results), hostvars) == "e3"
     with pytest.raises(RefusedError, match="recover_quorum"):
         member_with_quorum(["e1", "e2"], hostvars)
+
+
+def test_a_missing_become_is_not_taken_for_a_lost_quorum() -> None:
+    with pytest.raises(RefusedError, match="ansible_become"):
+        member_with_quorum(["e1"], {"e1": {"__space_etcd": {"msg": NOT_ROOT}}})

@@ -20,6 +20,7 @@ import pytest
 from ansible import constants
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import ssh_probe
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import CollectionAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.down_hosts import DOWN_SECONDS, SshRecord
 from tests.ansible_run import COLLECTIONS
 
@@ -161,3 +162,10 @@ def test_the_host_says_whether_the_login_is_root(
     connection.get_option.return_value, connection.exec_command.return_value = user, (0, answer, b"")
     assert [record.logs_in_as_root(connection) for _task in range(2)] == [is_root] * 2
     assert connection.exec_command.call_count == questions
+
+
+@pytest.mark.parametrize(("delegate", "is_refused"), [(None, True), ("cp1", True), ("bastion", False)])
+def test_only_the_clusters_machines_need_root(delegate: str | None, is_refused: bool) -> None:
+    action = MagicMock(_connection=MagicMock(become=None), _task=MagicMock(delegate_to=delegate))
+    record = MagicMock(**{"logs_in_as_root.return_value": False})
+    assert CollectionAction._lacks_root(action, record, {"groups": {"kube_control_plane": ["cp1"]}}) == is_refused
