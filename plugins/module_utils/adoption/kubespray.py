@@ -16,6 +16,7 @@ from typing import Any
 
 from ..common.next_steps import NextStep
 from ..common.paths import KUBESPRAY_PKI
+from ..common.reversible import disable_unit, with_rollback
 from ..common.unchecked import items, mapping
 from ..drift.kubelet import JOIN_FLAGS
 from ..host.delivered import RESOLVED_CONF
@@ -27,7 +28,6 @@ from ..kubeadm.components import FILES, VOLUMES
 from ..reset.owned import CONTAINERD, ETC, PKI, UNIT_FILES
 from ..site.running_settings import ETCD
 from ..site.setting_documents import SCHEDULER
-from ..verify.reversible import disable_unit, with_rollback
 from .host_settings import ASSIGNMENT
 from .static_pods import ALWAYS_ARCHIVED, ARCHIVED
 from .stored import cluster_document, document_of, kubelet_document

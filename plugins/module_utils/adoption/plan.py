@@ -16,6 +16,7 @@ from ..common.input_types import as_dict, as_list
 from ..common.login_errors import login_step
 from ..common.lost_machine import leave_out
 from ..common.next_steps import CONTROLLER, OR, AddHost, Manual, NextStep, Playbook, RemoveHost, Shell
+from ..common.reversible import save_and_delete
 from ..common.urls import host_port, split_endpoint
 from ..common.version import known_version
 from ..kubeadm.patches import VARIABLE as PATCHES
@@ -24,7 +25,6 @@ from ..releases.versions import RELEASES, supported
 from ..site.endpoint_host import endpoint_host
 from ..site.foreign_vip import serving_hosts
 from ..site.scope import BALANCERS, PLANES, WORKERS
-from ..verify.reversible import save_and_delete
 from . import proxies
 from .etcd_plan import EtcdConversion
 from .group_variables import group_of

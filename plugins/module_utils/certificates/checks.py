@@ -21,8 +21,8 @@ from ..common.addresses import is_address
 from ..common.next_steps import OR, Manual, NextStep, Playbook, Shell
 from ..common.paths import REPLACED
 from ..common.report_rows import Row, names
+from ..common.reversible import with_rollback
 from ..common.times import parse_time
-from ..verify.reversible import with_rollback
 from .certificate import ABSENT, NO, NO_CERTIFICATE, OTHER, PRESENT, SILENT, CertificateStatus
 from .host_renewal_plan import API_SERVER_CERTIFICATE
 from .inventory import CA, KUBEADM, KUBECONFIG, KUBELET, LEAF, MEMORY, MONITORING, NOT_RENEWED, ON_ETCD

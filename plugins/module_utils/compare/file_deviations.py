@@ -15,6 +15,7 @@ from itertools import zip_longest
 from ..common.next_steps import CONTROLLER, Manual, NextStep, Playbook, Shell
 from ..common.paths import KUBELET_CONF, REPLACED, STATIC_PODS
 from ..common.report_rows import names
+from ..common.reversible import with_rollback
 from ..common.urls import https_url
 from ..drift import kubelet
 from ..drift.difference import Difference
@@ -24,7 +25,6 @@ from ..host.damage_advice import repair_step
 from ..host.kubeadm_files import COMPONENTS, KUBELET_CONFIG
 from ..site.running_settings import flags_of
 from ..verify.repairs import STATELESS, kill_container, restart_agent
-from ..verify.reversible import with_rollback
 from .deviation import (
     Deviation,
     describe_lines,

@@ -19,9 +19,9 @@ from datetime import datetime
 from typing import Any
 
 from ..common.next_steps import CONTROLLER, NextStep, Shell
+from ..common.reversible import kubectl, save_and_restore, with_rollback
 from ..common.secret_flags import HIDDEN, shown_value
 from ..common.secret_text import hide_directives, hide_shapes
-from ..verify.reversible import kubectl, save_and_restore, with_rollback
 from .deviation import (
     Deviation,
     describe_lines,

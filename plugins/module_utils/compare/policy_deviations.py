@@ -12,11 +12,11 @@ from collections.abc import Iterator, Sequence
 from datetime import datetime
 
 from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, Shell
+from ..common.reversible import kubectl, save_and_delete, with_rollback
 from ..common.unchecked import mapping, rows
 from ..host import config_catalog as catalog
 from ..kube.client import FIELD_MANAGER
 from ..verify.repairs import kill_container, restart_agent
-from ..verify.reversible import kubectl, save_and_delete, with_rollback
 from .deviation import Deviation
 from .managed_fields import FieldWrite, Object, foreign_write, writes
 from .object_deviations import title

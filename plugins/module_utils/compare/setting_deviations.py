@@ -12,11 +12,11 @@ from dataclasses import dataclass, replace
 
 from ..common.next_steps import Manual, NextStep, Playbook, Shell
 from ..common.report_rows import names
+from ..common.reversible import with_rollback
 from ..firewall.rules import network
 from ..host import config_catalog as catalog
 from ..verify.probe_network import LARGE_PACKETS
 from ..verify.repairs import restart_agent
-from ..verify.reversible import with_rollback
 from . import host_settings as kinds
 from .deviation import Deviation, describe_lines, distinct_terms
 from .file_deviations import differing_lines

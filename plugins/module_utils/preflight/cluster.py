@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playbook, SetVariable, Shell
+from ..common.reversible import with_rollback
 from ..common.version import Version, image_version, known_version
 from ..common.x509 import has_intermediate
 from ..releases import version_skew as skew
@@ -18,7 +19,6 @@ from ..site.etcd_plan import EXTERNAL
 from ..site.inputs import CONTROL_PLANE, ETCD, LB, WORKER
 from ..site.node_actions import JOIN_CONTROL_PLANE, reset_step
 from ..site.plan import EXISTING, NEW
-from ..verify.reversible import with_rollback
 from .context import Check, PreflightContext
 
 # Some manufacturers ship every board with one of these UUIDs.

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from ..common.addresses import is_address, parse_address
 from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, SetVariable, UnsetVariable
+from ..common.reversible import disable_unit, with_rollback
 from ..common.urls import split_endpoint
 from ..load_balancer import local_proxy
 from ..load_balancer.endpoint_record import SWITCHING
@@ -18,7 +19,6 @@ from ..site.input_differences import is_local
 from ..site.inputs import CONTROL_PLANE, LB, HostInputs, SiteInputs
 from ..site.node_actions import JOIN_CONTROL_PLANE
 from ..site.plan import EXISTING
-from ..verify.reversible import disable_unit, with_rollback
 from .context import Check, PreflightContext
 from .hosts import CONTROL_PLANE_PORTS, ETCD_PORTS, NODE_PORTS
 

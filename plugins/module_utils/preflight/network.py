@@ -13,6 +13,7 @@ from typing import Any
 from ..common.addresses import LOOPBACKS, Address, Network, is_address, overlap, parse_address, parse_network
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, Shell
+from ..common.reversible import with_rollback
 from ..common.urls import host_port
 from ..load_balancer.endpoint_record import SWITCHING
 from ..load_balancer.vip import interface_for, vrid
@@ -22,7 +23,6 @@ from ..site.facts import NodeInfo, endpoint_change, endpoint_of
 from ..site.inputs import CONTROL_PLANE, LB, RIGHT_ADDRESS, HostInputs
 from ..site.node_address import has_moved, joined_addresses, lost_addresses
 from ..site.plan import EXISTING
-from ..verify.reversible import with_rollback
 from .context import Check, PreflightContext
 from .endpoint import own_endpoint
 

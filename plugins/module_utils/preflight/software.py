@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, NextStep, SetVariable
+from ..common.reversible import rename_aside
 from ..host.other_tools import RUNTIME_PACKAGES
 from ..releases.download_list import files_of
 from ..releases.download_sources import PACKAGES
@@ -20,7 +21,6 @@ from ..site.foreign_vip import TAKE_OVER, foreign_balancers
 from ..site.inputs import LB, HostInputs
 from ..software.bundle import MACHINES
 from ..software.cleartext import http_hosts
-from ..verify.reversible import rename_aside
 from .context import Check, PreflightContext
 
 # Packages that include a container runtime. Only RUNTIME_PACKAGES own files that this collection replaces.

@@ -11,8 +11,8 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from ..common.addresses import is_address
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, THEN_RERUN, AddHost, NextStep, Playbook, Rerun
+from ..common.reversible import disable_unit, with_rollback
 from ..common.text_tables import host_list
-from ..verify.reversible import disable_unit, with_rollback
 from .facts import NodeInfo
 
 CHECK = "vip"

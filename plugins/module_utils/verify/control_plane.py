@@ -12,13 +12,13 @@ from typing import Any
 from ..common.log_lines import shortened
 from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, Shell
 from ..common.report_rows import Row, names
+from ..common.reversible import save_and_delete
 from ..common.times import try_parse_time
 from ..host.component_health import LOG_PATTERN
 from ..kube.client import FIELD_MANAGER
 from ..kube.node import condition
 from ..kube.node_heartbeat import lease_age
 from .checks import PATIENCE_SECONDS
-from .reversible import save_and_delete
 
 Object = Mapping[str, Any]
 # The check, and what stops without a leader, by component.

@@ -11,8 +11,8 @@ from typing import Any
 
 from ..common.next_steps import NextStep, Shell
 from ..common.report_rows import Row, names
+from ..common.reversible import save_and_delete
 from .checks import SHORT_PATIENCE_SECONDS, SITE
-from .reversible import save_and_delete
 
 RELOAD_HAPROXY = "systemctl reload haproxy"
 

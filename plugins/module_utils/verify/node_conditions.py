@@ -11,13 +11,13 @@ from typing import Any
 
 from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, SetVariable, Shell, Wait
 from ..common.report_rows import NAMES_SHOWN, Row, names
+from ..common.reversible import with_rollback
 from ..kube.node import is_ready, read_node
 from ..kube.node_labels import managed_settings
 from .causes import suspect
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS, SITE
 from .placement import CHECK as CAPACITY
 from .repairs import free_space
-from .reversible import with_rollback
 
 Object = Mapping[str, Any]
 CHECK = "node conditions"

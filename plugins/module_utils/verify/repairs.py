@@ -8,8 +8,8 @@ from __future__ import annotations
 import shlex
 
 from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, Shell
+from ..common.reversible import with_rollback
 from ..host.component_health import LOG_PATTERN
-from .reversible import with_rollback
 
 # The namespace and the pods' label of each node agent, by the name of its DaemonSet.
 AGENTS = {

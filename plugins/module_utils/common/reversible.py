@@ -9,7 +9,7 @@ import shlex
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from ..common.next_steps import CONTROLLER, OR, THIS_HOST, NextStep, Shell
+from .next_steps import CONTROLLER, OR, THIS_HOST, NextStep, Shell
 
 Object = Mapping[str, Any]
 
