@@ -23,6 +23,7 @@ RAW = "https://raw.githubusercontent.com/"
 MODULES = {
     "argo-rollouts": "github.com/argoproj/argo-rollouts",
     "gatekeeper": "github.com/open-policy-agent/gatekeeper/v3",
+    "kube-network-policies": "sigs.k8s.io/kube-network-policies",
     "local-path": "github.com/rancher/local-path-provisioner",
     "metallb": "go.universe.tf/metallb",
     "metrics-server": "sigs.k8s.io/metrics-server",

@@ -54,6 +54,13 @@ def _velero_plugin(cache: Path, ref: str) -> Image:
     return Image(ref, files, ("cp-plugin", f"/plugins/{name}", f"/target/{name}"), user="65532:65532")
 
 
+def _network_policies(cache: Path, ref: str) -> Image:
+    # The manifest's arguments begin with the binary, so the image has no entry point.
+    return Image(
+        ref, {"bin/netpol": _built(cache, "kube-network-policies", ref) / "standard"}, command=("/bin/netpol",)
+    )
+
+
 def _traefik(cache: Path, ref: str) -> Image:
     # conda-forge's binary needs glibc's loader.
     files = {"usr/local/bin/traefik": conda.TRAEFIK.fetch(cache)}
@@ -86,6 +93,7 @@ RECIPES: dict[str, Callable[[Path, str], Image]] = {
     "quay.io/metallb/controller": _single("metallb", "controller", "controller"),
     "quay.io/metallb/speaker": _single("metallb", "speaker", "speaker"),
     "registry.k8s.io/metrics-server/metrics-server": _single("metrics-server", "metrics-server", "metrics-server"),
+    "registry.k8s.io/networking/kube-network-policies": _network_policies,
 }
 
 

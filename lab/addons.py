@@ -33,7 +33,7 @@ WEB = ("metallb", "traefik", "local-path")
 ALL = ("metallb", "gateway-api", "traefik", "local-path", "velero", "gatekeeper", "argo-rollouts")
 GROUPS = {"web": WEB, "all": ALL}
 # The lab builds these. Any other add-on of the catalog needs an image archive from the user.
-KNOWN = (*ALL, "metrics-server")
+KNOWN = (*ALL, "metrics-server", "kube-network-policies")
 INVENTORY_FILE = "addons.json"
 DOMAIN = "lab.test"
 BUCKET = "velero"

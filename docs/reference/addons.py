@@ -97,6 +97,8 @@ def settings(addon: AddonRelease) -> list[str]:
     if not addon.untested:
         items = [setting_item(*one) for one in addon.settings.items()]
         return ["Settings:\n", *items, "\nNotes:\n"] if items else []
+    if not addon.settings:
+        return ["**Untested.**\n"]
     names = ", ".join(f"`{name}`" + " (required)" * one.required for name, one in addon.settings.items())
     return [f"**Untested.** [Its file](../playbooks/addons/{addon.name}.yml) describes the settings: {names}.\n"]
 

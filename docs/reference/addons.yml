@@ -53,6 +53,17 @@ argo-rollouts:
     - A Rollout that never becomes ready is aborted only if it sets `progressDeadlineAbort`.
     - Analyses need a metrics source, such as a [Prometheus for workloads](addon-recipes.md#prometheus-for-workloads).
     - Traffic routing through Traefik or Gateway API is untested. Without it, the canary's share follows the number of pods.
+kube-network-policies:
+  pitfalls:
+    - >-
+      **Existing NetworkPolicies take effect at once,** also on open connections. Review them first with
+      `kubectl get networkpolicies -A`.
+    - >-
+      **A node enforces nothing while its agent is down,** for example during an update. The agent decides in user space about the
+      first packet of each connection that a policy covers.
+    - Do not combine it with Cilium or Calico, which enforce NetworkPolicies themselves.
+    - Connections that root opens on a pod's own node, such as the kubelet's probes, are always allowed.
+    - After `remove_addon`, its nftables table remains until the next reboot, and blocks nothing.
 metrics-server:
   description: CPU and memory of nodes and pods, for `kubectl top` and HorizontalPodAutoscalers.
   pitfalls:

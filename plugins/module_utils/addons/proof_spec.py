@@ -52,6 +52,11 @@ class VolumeProof:
 
 
 @dataclass(frozen=True)
+class NetworkPolicyProof:
+    """A connection that a NetworkPolicy denies fails, and one that it allows works."""
+
+
+@dataclass(frozen=True)
 class Change:
     """Merge patches for objects that the proof has created, and the conditions that must hold afterwards."""
 
@@ -73,7 +78,7 @@ class ObjectsProof:
     denial: str = ""
 
 
-Proof = Union[LoadBalancerProof, HttpProof, VolumeProof, ObjectsProof]
+Proof = Union[LoadBalancerProof, HttpProof, VolumeProof, NetworkPolicyProof, ObjectsProof]
 
 _name = read.text(read.DNS, "the name of a Kubernetes object")
 _qualified = read.text(re.compile(rf"{read.LABEL}/{read.LABEL}(?:\.{read.LABEL})*", re.ASCII), "NAMESPACE/NAME")
@@ -127,6 +132,10 @@ def _volume(raw: Object, where: str) -> Proof:
     return VolumeProof(**fields.read_fields(raw, readers, ("storage_class",), where, "proof"))
 
 
+def _network_policy(raw: Object, where: str) -> Proof:
+    return NetworkPolicyProof(**fields.read_fields(raw, {}, (), where, "proof"))
+
+
 def _objects(raw: Object, where: str) -> Proof:
     objects, conditions = fields.each(_object), fields.each(lambda one: parse_condition(one, where))
 
@@ -162,4 +171,10 @@ def _identity(obj: Object) -> tuple[str, str, str]:
     return obj["kind"], "" if namespace == NAMESPACE else namespace, obj["metadata"]["name"]
 
 
-_PARSERS = {"load-balancer": _load_balancer, "http": _http, "volume": _volume, "objects": _objects}
+_PARSERS = {
+    "load-balancer": _load_balancer,
+    "http": _http,
+    "volume": _volume,
+    "network-policy": _network_policy,
+    "objects": _objects,
+}

@@ -20,6 +20,8 @@ OPTIONS = {
     "ip_tables": "IP_NF_IPTABLES",
     "rbd": "BLK_DEV_RBD",
     "ceph": "CEPH_FS",
+    "nfnetlink_queue": "NETFILTER_NETLINK_QUEUE",
+    "nf_conntrack_netlink": "NF_CT_NETLINK",
     "ip6_tables": "IP6_NF_IPTABLES",
     "xt_addrtype": "NETFILTER_XT_MATCH_ADDRTYPE",
     "xt_comment": "NETFILTER_XT_MATCH_COMMENT",

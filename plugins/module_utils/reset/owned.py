@@ -200,6 +200,7 @@ CNI_SHARED_CHAIN = re.compile(r"CNI-(?:HOSTPORT-(?:DNAT|SNAT|MASQ|SETMARK)|FORWA
 DRILL_TABLE = "inet quorum_kubeadm_drill"
 NFT_TABLES = (
     "ip kube-proxy", "ip6 kube-proxy", "ip flannel-ipv4", "ip6 flannel-ipv6", DRILL_TABLE,
+    "inet kube-network-policies",
     # Calico creates its ARP table even if it uses iptables for everything else.
     "ip calico", "ip6 calico", "arp calico-arp",
 )  # fmt: skip

@@ -11,7 +11,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
-from ..addons.proof_spec import HttpProof, LoadBalancerProof, Proof, VolumeProof
+from ..addons.proof_spec import HttpProof, LoadBalancerProof, NetworkPolicyProof, Proof, VolumeProof
 from ..addons.rendered import RenderedAddon
 from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.report_rows import Row, names
@@ -23,6 +23,7 @@ from .cluster import wait_until_settled
 from .old_probes import delete_old_namespaces
 from .proof_network import WebClient, http_trials, load_balancer_trials
 from .proof_objects import objects_trials
+from .proof_policy import policy_trials
 from .proof_sandbox import Sandbox
 from .proof_steps import CHECK, Trial, run_trials
 from .proof_volume import volume_trials
@@ -93,4 +94,6 @@ class AddonVerification:
             return http_trials(addon, name, proof, box, self.client)
         if isinstance(proof, VolumeProof):
             return volume_trials(addon, name, proof, box)
+        if isinstance(proof, NetworkPolicyProof):
+            return policy_trials(addon, name, box)
         return objects_trials(addon, proof, box)

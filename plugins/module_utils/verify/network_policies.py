@@ -9,7 +9,7 @@ import re
 from collections.abc import Collection, Iterator
 from itertools import islice
 
-from ..common.next_steps import OR, Manual, NextStep, Playbook
+from ..common.next_steps import OR, NextStep, Playbook, SetVariable
 from ..common.report_rows import Row, names
 from ..kube.client import FIELD_MANAGER, KubeApi
 
@@ -17,7 +17,9 @@ POLICIES, DAEMON_SETS = "/apis/networking.k8s.io/v1/networkpolicies", "/apis/app
 # The images of the agents that can enforce policies next to flannel.
 ENFORCER = re.compile(r"kube-network-policies|kube-router|calico|cilium|antrea")
 STEP = NextStep(
-    Manual("Install a policy agent, such as kube-network-policies"),
+    SetVariable("kube_addons").saying("Add kube-network-policies to kube_addons"),
+    " and run ",
+    Playbook("site"),
     OR,
     ", or move to Cilium: ",
     Playbook("migrate_cni", check=True),

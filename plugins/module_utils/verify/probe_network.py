@@ -69,9 +69,9 @@ class ConnectionTest:
 
 def _no_route(ends: str) -> str:
     return (
-        f"Check the firewalls between {ends} (flannel: UDP 8472 by default), and restart the pod network's agent on "
-        "each. On VMware, NSX can drop that port, and vmxnet3's checksum offload can corrupt VXLAN packets. "
-        f"See {DOCS}#pods-cannot-reach-each-other"
+        f"Check the firewalls between {ends} (flannel: UDP 8472 by default, 51820 with WireGuard), and restart the pod "
+        "network's agent on each. On VMware, NSX can drop UDP 8472, and vmxnet3's checksum offload can corrupt VXLAN "
+        f"packets. See {DOCS}#pods-cannot-reach-each-other"
     )
 
 

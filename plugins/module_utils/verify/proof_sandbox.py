@@ -23,6 +23,8 @@ from .probe_manifests import NAMESPACES, Object, namespace_object
 from .proof_steps import Obstacle
 
 WEB = "web"
+# The label of the pods whose proof brings its own NetworkPolicies.
+OWN_POLICY = "quorum.kubeadm/own-policy"
 PULL_ERRORS = ("ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName")
 
 
@@ -64,7 +66,8 @@ class Sandbox:
         """An object that already exists is never replaced: the API refuses, and the proof fails."""
         owner = self._namespace(namespace_object(self.namespace))
         # Some clusters add a default-deny policy to every new namespace.
-        allow = {"podSelector": {}, "policyTypes": ["Ingress", "Egress"], "ingress": [{}], "egress": [{}]}
+        selector = {"matchExpressions": [{"key": OWN_POLICY, "operator": "DoesNotExist"}]}
+        allow = {"podSelector": selector, "policyTypes": ["Ingress", "Egress"], "ingress": [{}], "egress": [{}]}
         for obj in (manifest("networking.k8s.io/v1", "NetworkPolicy", "allow", spec=allow), *objects):
             path, placed = self.locate(obj)
             if path in self._created:

@@ -30,6 +30,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Kubea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import MERGE, KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.manifest import title
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.proof_policy import policy_trials
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.proof_sandbox import Sandbox
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import render_addons
@@ -220,6 +221,8 @@ def proof_problems(api: KubeApi, addon: RenderedAddon) -> Iterator[str]:
             # Only the add-on's webhook may deny an object.
             for path, obj in map(box.locate, filled([*proof.allowed, *proof.denied])):
                 dry_run(api, "POST", path.rpartition("/")[0], obj)
+        elif isinstance(proof, proof_spec.NetworkPolicyProof):
+            policy_trials(addon.name, "proof", box)[0].steps[0]()
         else:
             yield f"this campaign cannot check a {type(proof).__name__}"
     box.close()

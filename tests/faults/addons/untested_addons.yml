@@ -22,6 +22,8 @@ fluent-bit:
           Host   logs.example.com
   most:
     secrets: {LOKI_PASSWORD: not-a-real-password}
+kube-network-policies:
+  most: {}
 kyverno:
   most: {exempt_namespaces: [legacy]}
   written:

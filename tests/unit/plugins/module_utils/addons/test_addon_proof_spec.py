@@ -27,7 +27,7 @@ def test_defaults() -> None:
     ("raw", "words"),
     [
         ("http", "no valid type"),
-        ({"type": "ingress"}, "load-balancer, http, volume, objects"),
+        ({"type": "ingress"}, "load-balancer, http, volume, network-policy, objects"),
         ({"type": "load-balancer", "pool": "a"}, "unknown: pool"),
         ({"type": "load-balancer", "annotations": {"a": 1}}, "strings as values"),
         ({"type": "http", "service": "traefik", "ingress_class": "a"}, "NAMESPACE/NAME"),
