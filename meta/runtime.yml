@@ -13,6 +13,7 @@ action_groups:
     - core_addons
     - encryption_rewrite
     - endpoint_cluster
+    - flannel_restart
     - kube_apply
     - kube_drain
     - kube_node
@@ -176,6 +177,8 @@ plugin_routing:
     etcd_member: *shared
     etcd_restore: *shared
     etcd_snapshot: *shared
+    flannel_host: *shared
+    flannel_restart: *shared
     host_config: *shared
     host_firewall: *shared
     host_profile_info: *shared

@@ -1,7 +1,8 @@
 ---
 # Upgrades the pod network to the release pinned by this collection, and applies changed settings. All nodes get the images and
 # plugins first, and then the manifest is applied. The pod network's own pods are replaced one node at a time, and other pods keep
-# their connectivity. The API and a small workload are probed throughout, and the rollout stops if they do not respond.
+# their connectivity. The API and a small workload are probed throughout, and the rollout stops if they do not respond. A switch
+# of flannel between vxlan and wireguard happens on all nodes at once instead, and briefly interrupts pod traffic between nodes.
 # Changes: The pod network.
 #   --check                             Print the plan and validate the manifest
 #   -e kube_cni_client_seconds=SECONDS  Longest acceptable client wait, from 2 to 3600 (10)
@@ -45,6 +46,8 @@
     - name: Plan | Stop if the inventory's networks differ from the cluster's
       quorum.kubeadm.step:
         name: settings_check
+        args:
+          playbook: upgrade_cni
 
     - name: Plan | Plan the upgrade of the pod network
       ansible.builtin.import_role:
@@ -61,6 +64,11 @@
       ansible.builtin.import_tasks: tasks/pod_network/checks.yml
       vars:
         kube_cni_workload_image: &image "{{ lookup('quorum.kubeadm.option', 'kube_verify_image', default=__kube_cni_plan.probe_image) }}"
+      when: __kube_cni_plan.plan.switches_to is falsy
+
+    - name: Plan | Check the switch of flannel's backend
+      ansible.builtin.include_tasks: tasks/pod_network/backend_checks.yml
+      when: __kube_cni_plan.plan.switches_to is truthy
 
 - name: Software | Install the CNI plugins and images on every node
   hosts: "{{ ['kube_control_plane', 'kube_node'] | select('in', groups) | list }}"
@@ -88,7 +96,60 @@
         name: quorum.kubeadm.kube_cni
         tasks_from: watched
         rolespec_validate: false
+      when: __kube_cni_plan.plan.switches_to is falsy
       run_once: true
+
+# No client is probed: the interruption is expected, and a rollback must work while the pod network is down.
+- name: Backend | Switch flannel's backend on all nodes
+  hosts: "{{ groups['kube_backend_switch'] | default([]) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  vars: *cni
+  tasks:
+    - name: Backend | Record the switch
+      quorum.kubeadm.flannel_host:
+        state: started
+        backend: &backend "{{ __kube_cni_plan.plan.switches_to }}"
+
+    - name: Backend | Open the new backend's port
+      ansible.builtin.include_role: &firewall
+        name: quorum.kubeadm.kube_host
+        tasks_from: firewall
+        rolespec_validate: false
+      vars:
+        kube_host_firewall_openings: "{{ __inputs.firewall.during }}"
+      when: __inputs.firewall is truthy
+
+    - name: Backend | Apply the manifest
+      ansible.builtin.import_role:
+        name: quorum.kubeadm.kube_cni
+        rolespec_validate: false
+      run_once: true
+
+    - name: Backend | Restart flannel
+      quorum.kubeadm.flannel_restart:
+        kubeconfig: "{{ __kube_api_kubeconfig }}"
+        endpoints: "{{ __cluster.api_urls }}"
+        state: restarted
+        backend: *backend
+      delegate_to: "{{ kube_api_via }}"
+      run_once: true
+
+    - name: Backend | Give the running pods the new MTU
+      quorum.kubeadm.flannel_host:
+        state: adjusted
+        backend: *backend
+
+    - name: Backend | Remove the previous backend's devices
+      quorum.kubeadm.flannel_host:
+        state: finished
+        backend: *backend
+
+    - name: Backend | Close the previous backend's port
+      ansible.builtin.include_role: *firewall
+      vars:
+        kube_host_firewall_openings: "{{ __inputs.firewall.after }}"
+      when: __inputs.firewall is truthy
 
 - name: Verify
   ansible.builtin.import_playbook: verify.yml

@@ -41,9 +41,14 @@ OTHER_SETTINGS = {
 ONLY = {
     "enable_encryption": ", from `false` to `true`",
     "migrate_cni": ", from flannel to Cilium",
+    "upgrade_cni": " between `vxlan` and `wireguard`",
 }
 ENCRYPTION = "kube_control_plane_encryption_at_rest"
-LABELS = {"etcd": "The group `etcd`", ENCRYPTION: f"`{ENCRYPTION}`, from `true` to `false`"}
+LABELS = {
+    "etcd": "The group `etcd`",
+    ENCRYPTION: f"`{ENCRYPTION}`, from `true` to `false`",
+    "kube_cni_flannel_backend": "`kube_cni_flannel_backend` to or from `host-gw`",
+}
 
 MACHINES = {ports.MACHINES: "every machine", ports.MEMBERS: "etcd members"}
 FEATURES = {

@@ -34,6 +34,7 @@ UNFINISHED: dict[str, tuple[Action, ...]] = {
     "move": stopped("move", "w1: write the record"),
     "leak": stopped("leak", "cp2: replace the certificates"),
     "encryption": (Create(encrypted=False), *stopped("enable-encryption", "lb2: enable cp1")),
+    "flannel-backend": (Play("upgrade_cni", stop_at="w1: write the record"),),
     "reboot": stopped("reboot", "lb2: drain cp1"),
     "maintain": stopped("maintain", "lb2: drain cp1"),
     "shutdown": OPERATIONS["shutdown"],

@@ -33,6 +33,7 @@ UNFINISHED_VIP = "/var/lib/quorum-kubeadm/adopted-vip/unfinished"
 VIP_RECORD = "/var/lib/quorum-kubeadm/adopted-vip/record.json"
 VIP_ORIGINALS = tuple(f"/var/lib/quorum-kubeadm/adopted-vip/{name}" for name in ("keepalived.conf", "haproxy.cfg"))
 ENDPOINT_RESTART_DUE = "/var/lib/quorum-kubeadm/endpoint-restart"
+BACKEND_RECORD = "/var/lib/quorum-kubeadm/flannel-backend"
 MOVE_RECORD = "/var/lib/quorum-kubeadm/move.json"
 LEAK_RECORD = "/var/lib/quorum-kubeadm/leak.json"
 PACKAGE_RECORD = "/var/lib/quorum-kubeadm/packages.json"

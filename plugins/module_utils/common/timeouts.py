@@ -54,6 +54,8 @@ WAITS: dict[str, dict[str, int]] = {
     "etcd_member": {**ETCD_API, "wait_seconds": 120},
     "etcd_restore": {"wait_seconds": 600},
     "etcd_snapshot": {**ETCD_API, "wait_seconds": 600},
+    "flannel_host": {"seconds": 60},
+    "flannel_restart": {**KUBE_API, "seconds": 300},
     "kube_apply": KUBE_API,
     "kube_drain": {**KUBE_API, "daemon_set_seconds": 0},
     "kube_node": {**KUBE_API, "wait_seconds": 0},

@@ -280,6 +280,16 @@ OPERATIONS = (
         advice="Until then, Secrets may be stored in plaintext",
     ),
     Operation(
+        "flannel-backend",
+        "a switch of flannel's backend",
+        paths.BACKEND_RECORD,
+        ("upgrade_cni",),
+        advice="Until then, pod traffic may be down or unencrypted",
+        refuses=(*JOINS, *ROLLING),
+        stale_if="verify passes, and no node has a device of the previous backend",
+        edits=(),
+    ),
+    Operation(
         "reboot",
         "a reboot",
         paths.POWER_RECORD,

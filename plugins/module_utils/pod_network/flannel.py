@@ -14,6 +14,9 @@ from ..common.addresses import split
 ARGUMENTS = ("--ip-masq", "--kube-subnet-mgr", "--iface=$(NODE_ADDRESS)")
 # flannel leaves the port to the kernel unless its configuration names one.
 DEFAULT_PORT = 8472
+VXLAN, WIREGUARD = "vxlan", "wireguard"
+# The backends between which a running cluster can switch, with their devices for IPv4 and IPv6.
+DEVICES = {VXLAN: ("flannel.1", "flannel-v6.1"), WIREGUARD: ("flannel-wg", "flannel-wg-v6")}
 
 
 def network_config(pod_cidr: str, backend: str, port: int = DEFAULT_PORT) -> str:
@@ -22,7 +25,7 @@ def network_config(pod_cidr: str, backend: str, port: int = DEFAULT_PORT) -> str
     config: dict[str, Any] = {}
     if "IPv6Network" in networks:
         config |= {"EnableIPv4": "Network" in networks, "EnableIPv6": True}
-    custom = {"Port": port} if backend == "vxlan" and port != DEFAULT_PORT else {}
+    custom = {"Port": port} if backend == VXLAN and port != DEFAULT_PORT else {}
     return json.dumps({**config, **networks, "EnableNFTables": False, "Backend": {"Type": backend, **custom}})
 
 

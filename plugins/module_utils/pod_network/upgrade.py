@@ -10,11 +10,13 @@ from dataclasses import dataclass
 from ..common.version import known_version
 from ..errors import RefusedError
 from ..releases.pod_networks import RELEASES
+from .flannel import WIREGUARD
 from .running import RunningNetworks
 from .settings import CALICO, CILIUM, FLANNEL, MANIFEST, PodNetwork
 
 TITLES = {FLANNEL: "flannel", CILIUM: "Cilium", CALICO: "Calico"}
 WATCHED = "one node at a time, while probing the API and a test workload"
+WIREGUARD_RESTART = "With WireGuard, a node's pods cannot reach other nodes while its flannel pod is replaced."
 
 
 @dataclass(frozen=True)
@@ -24,12 +26,13 @@ class NetworkUpgrade:
     running: str = ""
     target: str = ""
 
-    def text(self) -> str:
+    def text(self, flannel_backend: str = "") -> str:
         if self.provider == MANIFEST:
             return "Pod network: kube_cni_manifest is applied. Its DaemonSets control how many nodes change at a time."
         title = f"Pod network: {TITLES[self.provider]} {self.running}".rstrip()
         if self.provider == FLANNEL:
-            return f"{title}. Changes to its manifest are applied {WATCHED}."
+            interruption = f" {WIREGUARD_RESTART}" if flannel_backend == WIREGUARD else ""
+            return f"{title}. Changes to its manifest are applied {WATCHED}.{interruption}"
         if self.running == self.target:
             return f"{title} is up to date. Changed settings are applied {WATCHED}."
         return f"{title} will be upgraded to {self.target}, {WATCHED}."

@@ -57,10 +57,13 @@ def _probes(context: PreflightContext, source: HostInputs, target: HostInputs) -
 
 
 def plan_probes(context: PreflightContext) -> dict[str, list[Probe]]:
-    """By source. Only the connections to and from new machines are tested."""
+    """By source. Only the connections to and from new machines are tested, or those of a new tunnel."""
     hosts = [host for host, _node in context.hosts_with_facts() if host.node_ip and host.firewall.mode != IGNORE]
     hosts = [host for host in hosts if host.name not in context.inputs.rules.due]
     new = {host.name for host in hosts if context.is_new(host.name) and (host.is_kubernetes or host.is_etcd_machine)}
+    if context.inputs.rules.switches_backend:
+        new = {host.name for host in hosts if context.is_joined(host.name)}
+        hosts = [host for host in hosts if host.name in new]
     probes: dict[str, list[Probe]] = {}
     for one, other in _pairs(hosts) if new else ():
         if new & {one.name, other.name}:

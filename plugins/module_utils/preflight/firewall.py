@@ -18,6 +18,7 @@ from ..firewall.commands import ahead_of, by_hand
 from ..firewall.firewalld import REVERSE_PATH, STRICT_FORWARD, TRUSTED
 from ..firewall.openings import Opening, Target, Verdict, evaluate, owned_openings, with_openings
 from ..firewall.settings import CHECK, IGNORE, MANAGE, FirewallSettings
+from ..pod_network import flannel
 from ..pod_network.settings import CILIUM, FLANNEL
 from ..site.etcd_plan import EXTERNAL
 from ..site.facts import NodeInfo
@@ -125,7 +126,7 @@ def _pod_interfaces(pods: str, settings: FirewallSettings) -> tuple[str, ...]:
     """The interfaces of flannel on which traffic from pods arrives."""
     if settings.routed:
         return ("cni0",)
-    names = ("flannel-wg", "flannel-wg-v6") if pt.WIREGUARD in settings.features else ("flannel.1", "flannel-v6.1")
+    names = flannel.DEVICES[flannel.WIREGUARD if pt.WIREGUARD in settings.features else flannel.VXLAN]
     return "cni0", names[":" in pods]
 
 
@@ -213,7 +214,10 @@ def _level(context: PreflightContext, found: _Firewall) -> str:
     public = [need for need in found.verdict.closed if need in found.public]
     if not found.verdict.pods_closed and len(public) == len(found.verdict.closed):
         return WARNING
-    if _is_new(context, found):
+    blocks_tunnel = found.verdict.pods_closed or any(
+        need.protocol == "udp" and need not in found.public for need in found.verdict.closed
+    )
+    if _is_new(context, found) or (blocks_tunnel and context.inputs.rules.switches_backend):
         return FATAL
     joining = [host for host in context.inputs.hosts.values() if context.is_new(host.name)]
     new = {address for host in joining for address in (host.node_ip, host.second_ip)}

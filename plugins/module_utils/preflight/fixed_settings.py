@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..common.text_tables import aligned
-from ..pod_network.flannel import DEFAULT_PORT
+from ..pod_network.flannel import DEFAULT_PORT, DEVICES, VXLAN
 from ..pod_network.settings import FLANNEL, parse_pod_network
 from ..site.etcd_plan import EXTERNAL
 from ..site.input_differences import ON_CONTROL_PLANES, ON_MACHINES
@@ -36,8 +36,9 @@ def describe_fixed_settings(context: PreflightContext, variables: Mapping[str, A
     network = parse_pod_network(variables)
     provider = f"{network.provider} ({network.transport})" if network.transport else network.provider
     if network.provider == FLANNEL:
-        backend = variables.get("kube_cni_flannel_backend", "vxlan")
-        provider += f" ({backend}): enforces no NetworkPolicy, and can be migrated only to Cilium"
+        backend = variables.get("kube_cni_flannel_backend", VXLAN)
+        provider += "" if backend in DEVICES else f" ({backend})"
+        provider += ": needs an add-on to enforce NetworkPolicies, and can be migrated only to Cilium"
     has_custom_port = network.provider == FLANNEL and network.flannel_port != str(DEFAULT_PORT)
     is_external = context.plan.etcd.topology == EXTERNAL or variables.get("kube_control_plane_etcd_external")
     settings = {

@@ -19,7 +19,7 @@ from ..kubeadm import shutdown_delay
 from ..kubeadm.components import OWNED_VOLUMES
 from ..kubeadm.config import ENCRYPTION_CONFIG
 from ..kubeadm.tolerations import is_inherited
-from ..pod_network.flannel import DEFAULT_PORT
+from ..pod_network.flannel import DEFAULT_PORT, DEVICES
 from . import setting_values as values
 from .foreign import OWN_FLAG
 from .running_settings import ControlPlaneSettings, extra_args, has_volume
@@ -224,9 +224,21 @@ def pod_pool(settings: ControlPlaneSettings) -> Iterator[str]:
         yield from _differs("kube_cni_cilium_pod_cidr", desired, running, values.same_networks)
 
 
+def _can_switch(settings: ControlPlaneSettings) -> bool:
+    networks = (settings.running.pod_network, settings.desired.pod_network)
+    return all(provider == "flannel" and backend in DEVICES for provider, backend in networks)
+
+
+def flannel_backend(settings: ControlPlaneSettings) -> Iterator[str]:
+    if _can_switch(settings):
+        yield from _differs(TRANSPORTS["flannel"], settings.desired.pod_network[1], settings.running.pod_network[1])
+
+
 def pod_network(settings: ControlPlaneSettings) -> Iterator[str]:
     """Covers the known providers. Others are detected from the CNI files on the hosts."""
     (provider, wanted), (running, transport) = settings.desired.pod_network, settings.running.pod_network
+    if _can_switch(settings):
+        return
     if provider == running:
         yield from _differs(TRANSPORTS.get(provider, ""), wanted, transport)
     elif provider != "none" and (running == "flannel" or provider in TRANSPORTS) and not _can_migrate(settings):

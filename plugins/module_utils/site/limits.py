@@ -42,6 +42,8 @@ class PreflightRules:
     replaced: str = ""
     # True for change_endpoint, which applies a new endpoint instead of refusing it.
     changes_endpoint: bool = False
+    # True for a switch of flannel's backend, whose tunnel is new to all nodes.
+    switches_backend: bool = False
 
 
 RULES: dict[str, read.Reader] = {
@@ -64,4 +66,5 @@ RULES: dict[str, read.Reader] = {
     "replaced": str,
     "due": read.names,
     "changes_endpoint": read.truth,
+    "switches_backend": read.truth,
 }

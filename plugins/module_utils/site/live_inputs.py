@@ -22,6 +22,7 @@ from .setting_documents import API, MANAGER, SCHEDULER
 
 SITE, ROLLING_RESTART, UPGRADE, RENEW = "site", "rolling_restart", "upgrade", "renew_certificates"
 MIGRATE, ENCRYPT, ENDPOINT = "migrate_cni", "enable_encryption", "change_endpoint"
+UPGRADE_CNI = "upgrade_cni"
 ROLLING = (ROLLING_RESTART, UPGRADE)
 CHECK = "running-cluster"
 DIFFERENCES_SHOWN = 4
@@ -97,6 +98,7 @@ INPUTS = (
         fixed=True,
     ),
     LiveInput(("kube_cni_flannel_port",), differences.flannel_port, instead=_NO_ROUTE, fixed=True),
+    LiveInput(("kube_cni_flannel_backend",), differences.flannel_backend, (UPGRADE_CNI,), stops_others=True),
     LiveInput(("kube_cni",), differences.migration, (MIGRATE,), stops_others=True),
     LiveInput(("kube_cni_cilium_pod_cidr",), differences.pod_pool, instead=_NO_MOVE, fixed=True),
     LiveInput(("kube_proxy",), differences.kube_proxy_runs, instead="Services would stop working", fixed=True),

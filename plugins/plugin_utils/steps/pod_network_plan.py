@@ -10,6 +10,7 @@ Options:
     operation: `upgrade` keeps the provider, `migrate` moves from flannel to Cilium or rolls that back.
     running: `pod_network_info#module:network`.
     variables: The variables of the roles `kube_inputs` and `kube_cni` by name.
+    flannel_backend: `kube_cni_flannel_backend`, for `upgrade`.
     control_planes: Names of the control planes, for `migrate`.
     workers: Names of the workers.
     others: The networks and addresses that Cilium's pod CIDR must not overlap, by name.
@@ -21,7 +22,8 @@ Options:
 Results:
     probe_image: The default image of the test pods.
     members: The hosts of each play in order, each with its `name` and `group`. Empty in check mode.
-    plan: For an upgrade `provider`, and the versions `running` and `target`. For a migration `target`, the provider;
+    plan: For an upgrade `provider`, and the versions `running` and `target`; `switches_to`, flannel's new backend or
+        empty. For a migration `target`, the provider;
         `nodes`, `done` and `later`, node names in order; `pool`, Cilium's pod CIDR; `has_work` (formerly `works`),
         whether there is anything to do. `serial`, the sizes of the batches. `prepares`, whether Cilium must start
         alongside flannel; `node_config` enables it on labeled nodes. `finishes`, whether the provider in `removed` is
@@ -35,28 +37,38 @@ from dataclasses import asdict
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import BACKEND_RECORD
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_findings import blocked
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.backend_plan import BackendSwitch, plan_switch
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.migration import (
     MigrationRequest,
     migration_text,
     plan_migration,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import parse_networks
-from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import check_watch, parse_pod_network
+from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import (
+    FLANNEL,
+    check_watch,
+    parse_pod_network,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.upgrade import plan_network_upgrade
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.pod_network import check_cpu_levels
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.probe_image import probe_image
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pod_network.joined_nodes import joined_nodes
 
 SPEC: dict[str, Any] = {
     "operation": {"type": "str", "choices": ["upgrade", "migrate"], "required": True},
     "running": {"type": "dict", "required": True},
     "variables": {"type": "dict", "required": True},
+    "flannel_backend": {"type": "str", "default": ""},
     "control_planes": {"type": "list", "elements": "str", "default": []},
     "workers": {"type": "list", "elements": "str", "default": []},
     "others": {"type": "dict", "default": {}},
@@ -67,9 +79,24 @@ SPEC: dict[str, Any] = {
 }
 
 
-def upgrade_plan(options: Mapping[str, Any]) -> OperationPlan:
+def backend_switch(backend: str, task_vars: Mapping[str, Any]) -> BackendSwitch | None:
+    facts = joined_nodes(task_vars)
+    nodes = [parse_node_info(name, raw) for name, raw in facts.items()]
+    return plan_switch(
+        backend,
+        stored={node.settings.running.pod_network[1] for node in nodes if node.settings},
+        interfaces={entry.interface for node in nodes for entry in node.addresses},
+        nodes=len(nodes),
+        has_record=any(entry.operation.path == BACKEND_RECORD for entry in find_unfinished(facts)),
+    )
+
+
+def upgrade_plan(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
     plan = plan_network_upgrade(parse_networks(options["running"]), parse_pod_network(options["variables"]))
-    return OperationPlan(lines=[plan.text()], values=asdict(plan))
+    backend = options["flannel_backend"] if plan.provider == FLANNEL else ""
+    if switch := backend_switch(backend, task_vars):
+        return OperationPlan(lines=switch.lines(), values={**asdict(plan), "switches_to": switch.target})
+    return OperationPlan(lines=[plan.text(backend)], values={**asdict(plan), "switches_to": ""})
 
 
 def migration_plan(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
@@ -119,4 +146,4 @@ class Step(OperationStep):
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         if findings := cpu_findings(options, task_vars):
             return OperationPlan(findings)
-        return migration_plan(options, task_vars) if options["operation"] == "migrate" else upgrade_plan(options)
+        return (migration_plan if options["operation"] == "migrate" else upgrade_plan)(options, task_vars)

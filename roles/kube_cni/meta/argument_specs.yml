@@ -22,7 +22,9 @@ argument_specs:
         type: str
         default: ghcr.io/flannel-io/flannel:v{{ kube_version | quorum.kubeadm.release_component('flannel') }}
       kube_cni_flannel_backend:
-        description: The flannel backend that carries traffic between nodes.
+        description:
+          - The flannel backend that carries traffic between nodes. The C(upgrade_cni) playbook switches a running cluster between
+            V(vxlan) and V(wireguard).
         type: str
         default: vxlan
         choices: [vxlan, host-gw, wireguard]

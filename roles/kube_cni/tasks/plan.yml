@@ -13,5 +13,6 @@
       operation: upgrade
       running: "{{ __kube_cni_running.network }}"
       variables: "{{ __kube_cni_variables }}"
+      flannel_backend: "{{ kube_cni_flannel_backend }}"
       image_repository: "{{ kube_image_repository | default(omit) }}"
   register: __kube_cni_plan

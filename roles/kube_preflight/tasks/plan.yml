@@ -52,6 +52,7 @@
         replaced: "{{ kube_preflight_replaced }}"
         due: "{{ __kube_preflight_due | default([]) }}"
         changes_endpoint: "{{ kube_preflight_changes_endpoint }}"
+        switches_backend: "{{ __kube_preflight_switches_backend | default(false) }}"
         restores: "{{ kube_preflight_restores }}"
         restore_ca: "{{ kube_preflight_restore_ca }}"
   register: __kube_preflight_plan

@@ -48,5 +48,5 @@ DRIVERS: dict[str, Callable[[Run], None]] = {
     "migrate_cni": pod_network.migrate_cni,
     "repair_node": repair.repair_node,
     "verify": verify.verify_playbook,
-    **dict.fromkeys(("move_node", "adopt", "drill"), records_only.leave_record),
+    **dict.fromkeys(("move_node", "adopt", "drill", "upgrade_cni"), records_only.leave_record),
 }

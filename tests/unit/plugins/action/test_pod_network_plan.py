@@ -51,7 +51,7 @@ def test_a_pod_that_cannot_leave_stops_it_unless_it_may_be_waited_for() -> None:
 
 
 def test_an_upgrade_says_both_versions() -> None:
-    plan = upgrade_plan({"running": {"versions": {"cilium": "1.19.6"}}, "variables": {"kube_cni": "cilium"}})
+    plan = upgrade_plan({"running": {"versions": {"cilium": "1.19.6"}}, "variables": {"kube_cni": "cilium"}}, {})
     assert (plan.values["provider"], plan.values["running"]) == ("cilium", "1.19.6")
     assert "Cilium 1.19.6 will be upgraded to" in plan.text()
 

@@ -96,7 +96,9 @@ def test_new_cluster(tmp_path: Path) -> None:
     assert result["findings"] == []
     assert result["changed"] is False
     assert "cp1 starts a new cluster. 5 of 7 hosts join." in printed
-    assert "cannot be changed later: kube_cni flannel (vxlan): enforces no NetworkPolicy" in " ".join(printed.split())
+    assert "cannot be changed later: kube_cni flannel: needs an add-on to enforce NetworkPolicies" in " ".join(
+        printed.split()
+    )
 
 
 @pytest.mark.slow

@@ -110,6 +110,12 @@ CHANGED: dict[str, tuple[dict[str, Any], str, str, str]] = {
         BACK,
     ),
     "kube_cni_flannel_backend": ({"pod_network": ["flannel", "host-gw"]}, FATAL, "is host-gw, but", BACK),
+    "kube_cni_flannel_backend, to WireGuard": (
+        {"pod_network": ["flannel", "wireguard"]},
+        FATAL,
+        "is wireguard, but the running cluster has vxlan",
+        "quorum.kubeadm.upgrade_cni",
+    ),
     "kube_cni_flannel_port": ({"flannel_port": 8475}, FATAL, "is 8475, but the running cluster has 8472", BACK),
     "kube_cni_cilium_routing": (
         {"change": runs("cilium", {"routing-mode": "tunnel"}), "pod_network": ["cilium", "native"]},
@@ -225,7 +231,7 @@ def test_every_input_has_a_case() -> None:
     compared = {
         name for one in subject.INPUTS if one.compare is not subject.differences.no_difference for name in one.variables
     }
-    assert set(CHANGED) == compared
+    assert {name.partition(",")[0] for name in CHANGED} == compared
 
 
 def test_nothing_differs_after_a_run_with_the_same_inventory() -> None:
