@@ -28,7 +28,8 @@ def test_no_value_ends_in_an_exception(run: Run, monkeypatch: pytest.MonkeyPatch
     run.path = run.path.with_name("inventory")
     run.path.mkdir()
     (run.path / "1-hosts").write_text(INVENTORY)
-    for value in random.Random(name).sample(VALUES, 3):
+    # A key without a value is the most common of these.
+    for value in (None, *random.Random(name).sample(VALUES, 3)):
         (run.path / "2-value.json").write_text(json.dumps({"all": {"vars": {name: value}}}))
         result = run.result()
         assert "plan" in result or result["failed"], value
