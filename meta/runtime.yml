@@ -201,6 +201,7 @@ plugin_routing:
     node_plan_info: *shared
     node_reset: *shared
     node_settled: *shared
+    packet_filter: *shared
     pki_restore: *shared
     pod_network_apply: *shared
     pod_network_info: *shared

@@ -175,6 +175,15 @@
         tasks_from: firewall
         rolespec_validate: false
 
+- name: Packet filter | Admit the new address
+  hosts: "{{ groups['kube_move_packet_filter'] | default([]) }}"
+  gather_facts: false
+  tasks:
+    - name: Packet filter | Update it
+      ansible.builtin.include_tasks: tasks/cluster/packet_filter.yml
+      vars:
+        packet_filter_plan: "{{ __inputs.packet_filter }}"
+
 - name: Move | Change the node's address
   hosts: "{{ groups['kube_move'] | default([]) }}"
   gather_facts: false

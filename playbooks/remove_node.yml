@@ -51,6 +51,11 @@
   vars:
     removal_nodes: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='remove_node') }}"
 
+- name: Update the packet filters
+  ansible.builtin.import_playbook: phases/removal_filters.yml
+  vars:
+    removal_nodes: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='remove_node') }}"
+
 - name: Kubeconfig | Follow the control planes
   hosts: "{{ [] if ansible_check_mode else (groups['kube_removal_proxy_nodes'] | default([]))[:1] }}"
   gather_facts: false

@@ -133,6 +133,11 @@
   vars:
     removal_nodes: *retired
 
+- name: Update the packet filters
+  ansible.builtin.import_playbook: phases/removal_filters.yml
+  vars:
+    removal_nodes: *retired
+
 - name: Kubeconfig | Follow the control planes
   hosts: "{{ [] if ansible_check_mode else (groups['kube_removal_proxy_nodes'] | default([]))[:1] }}"
   gather_facts: false

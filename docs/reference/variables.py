@@ -100,6 +100,7 @@ GUIDES = {
     "certificates.md#kubelet-serving-certificates": "kube_kubelet_serving_certificates kube_node_serving_names",
     "install.md#cloud-machines": "kube_node_client_address",
     "security.md#public-addresses": "kube_node_network",
+    "security.md#the-packet-filter": "kube_host_packet_filter kube_host_packet_filter_trusted",
     "configuration.md#containerd-settings-and-node-files": "containerd_config kube_host_files",
     "configuration.md#extra-packages": "kube_host_extra_packages",
     "configuration.md#node-addresses": "kube_node_ip",

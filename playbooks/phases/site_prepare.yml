@@ -279,3 +279,13 @@
       loop: "{{ __site.preparations }}"
       loop_control:
         loop_var: __preparation
+
+# Runs once nftables is installed, and before a new machine listens on the cluster's ports or connects to them.
+- name: Packet filter | Admit only the cluster's machines
+  hosts: "{{ [] if site_prepared | default(false) else groups['kube_site_packet_filter'] | default([]) }}"
+  gather_facts: false
+  tasks:
+    - name: Packet filter | Update it
+      ansible.builtin.include_tasks: ../tasks/cluster/packet_filter.yml
+      vars:
+        packet_filter_plan: "{{ __site.packet_filter }}"

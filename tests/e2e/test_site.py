@@ -60,12 +60,12 @@ def assert_within(run: Run, budget: dict[str, int]) -> None:
     assert not over, f"remote calls over the budget {budget}: {over}"
 
 
-def watched_site(
-    site: QuickStartSite, log: str, *arguments: str, inventory: Path | None = None
+def watched_play(
+    site: QuickStartSite, log: str, playbook: str, *arguments: str, inventory: Path | None = None
 ) -> tuple[Run, ProcessWatch]:
-    """Run `site` at maximum verbosity, and search all processes for secrets meanwhile."""
+    """Run a playbook at maximum verbosity, and search all processes for secrets meanwhile."""
     with ProcessWatch(site.password) as watch:
-        run = site.play("site.yml", "-vvvv", *arguments, inventory=inventory)
+        run = site.play(playbook, "-vvvv", *arguments, inventory=inventory)
     (site.work / log).write_text(run.text, encoding="utf-8")
     return run, watch
 
@@ -73,7 +73,7 @@ def watched_site(
 @pytest.fixture(scope="session")
 def first(site: QuickStartSite) -> tuple[Run, ProcessWatch]:
     """The first run, on the inventory as init wrote it."""
-    return watched_site(site, "first.log")
+    return watched_play(site, "first.log", "site.yml")
 
 
 @pytest.fixture(scope="session")
@@ -83,9 +83,10 @@ def processes_before_the_join(site: QuickStartSite, first: tuple[Run, ProcessWat
 
 @pytest.fixture(scope="session")
 def joined(site: QuickStartSite, processes_before_the_join: dict[str, Any]) -> tuple[Run, ProcessWatch]:
-    """The run that joins the worker. It is limited to the worker, and lists the control planes in another order."""
+    """The run that joins the worker. It lists the control planes in another order."""
     site.add_worker()
-    return watched_site(site, "joined.log", "--limit", WORKER, inventory=site.edit(reordered("cp3", "cp2", "cp1")))
+    inventory = site.edit(reordered("cp3", "cp2", "cp1"))
+    return watched_play(site, "joined.log", "playbooks/add_nodes.yml", "-e", f"nodes={WORKER}", inventory=inventory)
 
 
 def test_init_chooses_local_proxies_and_writes_no_password(site: QuickStartSite) -> None:
@@ -119,14 +120,12 @@ def test_fresh_machines_become_a_verified_cluster(site: QuickStartSite, first: t
     assert stat.S_IMODE(mode) == 0o600
 
 
-def test_a_limited_run_joins_a_worker_and_contacts_at_most_one_control_plane(
+def test_a_worker_joins_through_one_control_plane_and_the_others_only_admit_it(
     site: QuickStartSite, processes_before_the_join: dict[str, Any], joined: tuple[Run, ProcessWatch]
 ) -> None:
     run, _watch = joined
     assert run.status == 0, run.end()
-    others = set(run.calls()) - {WORKER}
-    assert len(others) <= 1, run.calls()
-    assert others <= set(PLANES)
+    assert [run.calls()[name] for name in ("cp1", "cp2")] == [1, 1], run.calls()
     assert_within(run, BUDGET)
     after = site.cluster.processes()
     assert {name: after[name] for name in PLANES} == {name: processes_before_the_join[name] for name in PLANES}
@@ -251,6 +250,7 @@ def test_verify_sees_the_whole_cluster(site: QuickStartSite) -> None:
         "nodes",
         "etcd",
         "local proxy",
+        "packet filter",
         "api",
         "dns",
         "pod network",

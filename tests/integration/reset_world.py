@@ -42,6 +42,8 @@ show)
             "$unit" "$unit" "$active" "$enabled"
     done ;;
 is-active) [ -e "$units/$2.active" ] && echo active || echo inactive ;;
+start) shift; for unit; do touch "$units/$unit.active"; done ;;
+enable) shift; for unit; do touch "$units/$unit.enabled"; done ;;
 stop) shift; for unit; do rm -f "$units/$unit.active"; done ;;
 disable) shift; for unit; do rm -f "$units/$unit.enabled"; done ;;
 esac

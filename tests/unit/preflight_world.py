@@ -12,6 +12,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.software_origin import KUBELET_UNIT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import PreflightResult, run_preflight
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.software import HOST_PACKAGES, LB_PACKAGES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import GROUP_NAMES
 
 GIB = 1 << 30
 VIP = "10.0.0.100"
@@ -332,6 +333,10 @@ class World:
                 "hosts": self.hosts,
                 "rules": self.rules,
                 "inventory": ["hosts.yml"],
+                "groups": {
+                    group: [name for name, host in self.hosts.items() if role in host["groups"]]
+                    for role, group in GROUP_NAMES.items()
+                },
                 "limit": self.limit,
                 "ca_pem": self.ca_pem,
                 "api_version": self.api_version,

@@ -29,6 +29,13 @@
       register: __diff_firewall
       when: inventory_hostname in __plan.openings
 
+    - name: diff | host | Compare the packet filter
+      quorum.kubeadm.packet_filter:
+        state: "{{ __plan.filters.changes[inventory_hostname].state }}"
+        config: "{{ __plan.filters.changes[inventory_hostname].config | default(omit) }}"
+      register: __diff_packet_filter
+      when: inventory_hostname in __plan.filters.changes
+
     - name: diff | host | Compare the backup timer
       ansible.builtin.include_tasks: ../backup/program.yml
       when: inventory_hostname in __cluster.backups and 'etcd_backup_enabled' in hostvars[inventory_hostname]

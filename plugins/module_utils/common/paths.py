@@ -44,6 +44,8 @@ AFTER_TASKS_DUE = "/var/lib/quorum-kubeadm-after-tasks"
 # nftables.service loads the user's rules at boot. The drop-in makes it load the collection's rules afterwards.
 NFTABLES_RULES = "/etc/quorum-kubeadm/firewall.nft"
 NFTABLES_DROP_IN = "/etc/systemd/system/nftables.service.d/quorum-kubeadm.conf"
+PACKET_FILTER, PACKET_FILTER_TABLE = "/etc/quorum-kubeadm/packet-filter.nft", "inet quorum-kubeadm-filter"
+PACKET_FILTER_DROP_IN = "/etc/systemd/system/nftables.service.d/quorum-kubeadm-filter.conf"
 # A repair keeps the previous content of a file here.
 REPLACED = "/var/lib/quorum-kubeadm/replaced"
 # The copies of a backup, while it is restored.

@@ -7,4 +7,5 @@ from __future__ import annotations
 
 EVICTION_GUARD = "quorum-kubeadm-eviction-guard"
 EVICTION_GUARD_STATUS = f"/run/{EVICTION_GUARD}/status.json"
+PACKET_FILTER_UNIT = "quorum-kubeadm-filter"
 DEFRAG_SERVICE = "quorum-kubeadm-defrag.service"

@@ -23,7 +23,8 @@ MAX_RULES = 200
 # These belong to kube-proxy, to the pod network, or to a firewall that preflight's model covers.
 _MANAGED = re.compile(r"KUBE-|CNI-|FLANNEL-|cali[-:]|CILIUM_|cilium:|ufw6?-")
 _MANAGED_TABLE = re.compile(
-    r"firewalld|kube-proxy|kube-network-policies|flannel-ipv[46]|calico.*|cni_.*|quorum-kubeadm-(?:alertmanager|thanos)"
+    r"firewalld|kube-proxy|kube-network-policies|flannel-ipv[46]|calico.*|cni_.*"
+    r"|quorum-kubeadm-(?:alertmanager|thanos|filter)"
 )
 _IPTABLES_RULE = re.compile(
     r"\[(\d+):\d+\] -A (.* -j (?:DROP|REJECT|DNAT|SNAT|REDIRECT|NOTRACK|CT|MASQUERADE|NFQUEUE)\b.*)"

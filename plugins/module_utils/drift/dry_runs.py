@@ -25,7 +25,7 @@ def _subject(step: str) -> str:
 
 
 def compare_steps(host: str, area: str, result: Result) -> Iterator[Difference]:
-    """result: from host_config or host_firewall. Their steps name files, but never quote them."""
+    """result: from host_config, host_firewall or packet_filter. Their steps name files, but never quote them."""
     steps = [str(step) for step in items(result.get("steps"))]
     files = [str(path) for path in items(result.get("changed_files"))]
     playbook = ROLLING_RESTART if area in RESTARTED_LATER and result.get("stale_units") else SITE

@@ -10,16 +10,19 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
+from ..common.paths import PACKET_FILTER, PACKET_FILTER_TABLE
+from ..common.units import PACKET_FILTER_UNIT
 from ..host.host import Host
 from ..host.kernel import READY, Kernel
 from ..host.ssh_session import read_ssh_session
 from ..host.systemd import Unit, read_units
 from .firewalls import Firewalls
 
-UNITS = ("firewalld", "nftables")
-# Tables owned by firewalld, Kubernetes, flannel and our monitors, and the iptables tables that do not filter.
+UNITS = ("firewalld", "nftables", f"{PACKET_FILTER_UNIT}.timer")
+# Tables owned by firewalld, Kubernetes, flannel and the collection, and the iptables tables that do not filter.
 _IGNORED = re.compile(
-    r"(inet|ip6?) (firewalld|kube-proxy|flannel-ipv[46]|quorum-kubeadm-(alertmanager|thanos)|nat|mangle|raw|security)"
+    r"(inet|ip6?) (firewalld|kube-proxy|flannel-ipv[46]|quorum-kubeadm-(alertmanager|thanos|filter)"
+    r"|nat|mangle|raw|security)"
 )
 # Matches iptables filtering that does not come from Kubernetes or the pod network.
 _FILTERS = re.compile(r"^(:INPUT DROP|-A (INPUT|FORWARD) (?!.*-j (KUBE|FLANNEL|CNI)-))", re.MULTILINE)
@@ -72,3 +75,21 @@ def read_firewall(host: Host, units: Mapping[str, Unit]) -> dict[str, Any] | Non
     return (
         {"chains": [chain.as_dict() for chain in chains], "client": read_ssh_session(host).client} if chains else None
     )
+
+
+def stored_filter(rules: str) -> str:
+    """The configuration in the packet filter's file."""
+    return "".join(re.findall(r"^# (\{.*)", rules, re.MULTILINE))
+
+
+def is_filter_loaded(host: Host, rules: str) -> bool:
+    listing = host.run(["nft", "list", "chain", *PACKET_FILTER_TABLE.split(), "strangers"]).out
+    return any(digest in rules for digest in re.findall(r'"digest \w+"', listing))
+
+
+def read_packet_filter(host: Host, units: Mapping[str, Unit]) -> dict[str, Any] | None:
+    if (rules := host.read_text(PACKET_FILTER)) is None:
+        return None
+    timer = units[f"{PACKET_FILTER_UNIT}.timer"]
+    is_enabled = timer.is_running and timer.enabled == "enabled"
+    return {"config": stored_filter(rules), "loaded": is_filter_loaded(host, rules), "enabled": is_enabled}

@@ -17,6 +17,7 @@ CONTROLLER, CLIENTS, PODS = "controller", "clients", "pods"
 MACHINES, NODES, CONTROL_PLANES = "machines", "nodes", "control planes"
 LOAD_BALANCERS, MEMBERS, MONITORS = "load balancers", "etcd's members", "monitors"
 ANYWHERE = "anywhere"
+FLANNEL_PORT = 8472
 # Optional cluster features.
 VXLAN, WIREGUARD, BACKUP_PEERS, SHARED_BUNDLE = "vxlan", "wireguard", "backup peers", "shared bundle"
 THANOS = "thanos"
@@ -53,7 +54,7 @@ TABLE = (
     Port((MEMBERS,), MEMBERS, "tcp", (2379, 2380)),
     Port((CONTROL_PLANES, PODS, MONITORS), NODES, "tcp", (10250, 10250)),
     Port((LOAD_BALANCERS,), LOAD_BALANCERS, VRRP),
-    Port((NODES,), NODES, "udp", (8472, 8472), "kube_cni_flannel_port", VXLAN),
+    Port((NODES,), NODES, "udp", (FLANNEL_PORT, FLANNEL_PORT), "kube_cni_flannel_port", VXLAN),
     Port((NODES,), NODES, "udp", (51820, 51820), feature=WIREGUARD, family=4),
     Port((NODES,), NODES, "udp", (51821, 51821), feature=WIREGUARD, family=6),
     Port((NODES,), NODES, "udp", (8473, 8473), feature=CILIUM_POOL),

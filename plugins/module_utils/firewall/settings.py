@@ -24,6 +24,7 @@ NAMES = (
     "kube_cni_cilium_routing", "kube_cni_cilium_pod_cidr", "kube_cni_calico_backend", "etcd_backup_enabled",
     "etcd_backup_peers", "kube_bundle_file", "kube_bundle_share", "kube_monitor_thanos", "kube_cni_cilium_values",
     "kube_cni_cilium_l7", "kube_proxy", "kube_node_network", "kube_control_plane_etcd_external", *_PORTS, _FLANNEL_PORT,
+    "kube_host_packet_filter", "kube_host_packet_filter_trusted",
 )  # fmt: skip
 # By pod network: the variable that selects its backend, and the features that each backend needs.
 # Cilium's features depend on its Helm values.
@@ -38,9 +39,13 @@ _ROUTED = ("host-gw", "native", "bgp")
 @dataclass(frozen=True)
 class FirewallSettings:
     mode: str = CHECK
-    # The networks and addresses of API clients, and the entries that could not be parsed.
+    # The networks and addresses of API clients.
     clients: tuple[str, ...] = ()
-    invalid_clients: tuple[str, ...] = ()
+    # Whether the host gets a packet filter, and the networks that pass it.
+    packet_filter: bool = False
+    trusted: tuple[str, ...] = ()
+    # The variable and the text of each entry in those lists that could not be parsed.
+    invalid_networks: tuple[tuple[str, str], ...] = ()
     # See ports.py.
     features: tuple[str, ...] = (ports.VXLAN,)
     # A second pod CIDR, if any.
@@ -59,6 +64,10 @@ class FirewallSettings:
     network: str = AUTO
     # Whether etcd runs on machines outside the inventory.
     foreign_etcd: bool = False
+
+    @property
+    def flannel_port(self) -> int:
+        return self.ports.get(_FLANNEL_PORT) or ports.FLANNEL_PORT
 
 
 def _value(values: Mapping[str, Any], name: str, reader: read.Reader, default: Any) -> Any:
@@ -130,15 +139,20 @@ def _clients(value: Any) -> list[str]:
 
 def parse_settings(values: Mapping[str, Any]) -> FirewallSettings:
     """values: the host's inventory variables that are listed in NAMES."""
-    clients = _clients(values.get("kube_host_firewall_clients"))
+    lists = {
+        name: _clients(values.get(name)) for name in ("kube_host_firewall_clients", "kube_host_packet_filter_trusted")
+    }
+    clients, trusted = (tuple(filter(_is_network, entries)) for entries in lists.values())
     # Cilium's tunnel shares its row of the table with flannel's, but does not follow this variable.
     variables = (*_PORTS, _FLANNEL_PORT) if _provider(values) == "flannel" else _PORTS
     given = {name: _value(values, name, read.port, 0) for name in variables if name in values}
     chart = _chart_values(values)
     return FirewallSettings(
         mode=_value(values, "kube_host_firewall", read.choice(CHECK, MANAGE, IGNORE), CHECK),
-        clients=tuple(filter(_is_network, clients)),
-        invalid_clients=tuple(one for one in clients if not _is_network(one)),
+        clients=clients,
+        packet_filter=_value(values, "kube_host_packet_filter", read.truth, False),
+        trusted=tuple(str(network(one)) for one in trusted),
+        invalid_networks=tuple((name, one) for name in lists for one in lists[name] if not _is_network(one)),
         features=tuple(_features(values)),
         pods=str(_value(values, "kube_cni_cilium_pod_cidr", read.optional(read.ipv4_network), "")),
         ports={**given, **cilium_values.custom_ports(chart)},

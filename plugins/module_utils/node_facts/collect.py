@@ -88,6 +88,7 @@ def collect(host: Host, params: dict[str, Any], readers: OptionalReaders) -> dic
         "component_files": readers.component_files(host, params) if readers.component_files else None,
         "backups": backup_encryption.configured(host.read_text(backup_encryption.CONFIG_PATH)),
         "firewall": firewall.read_firewall(host, units),
+        "packet_filter": firewall.read_packet_filter(host, units),
     }
     node["upgrade"] = readers.upgrade(host, node) if readers.upgrade and params["upgrade"] else None
     node["health"] = readers.health(host, node) if readers.health and params["health"] else None

@@ -333,14 +333,14 @@ def outside_run(context: PreflightContext) -> Iterator[Finding]:
             )
 
 
-def invalid_clients(context: PreflightContext) -> Iterator[Finding]:
+def invalid_networks(context: PreflightContext) -> Iterator[Finding]:
     for host in context.inputs.hosts.values():
-        for one in host.firewall.invalid_clients:
+        for variable, one in host.firewall.invalid_networks:
             step = "Use CIDRs or addresses, such as 192.0.2.0/24 or 192.0.2.7"
-            yield fatal(host.name, "input", f"kube_host_firewall_clients has an invalid entry: {one[:60]!r}", step)
+            yield fatal(host.name, "input", f"{variable} has an invalid entry: {one[:60]!r}", step)
 
 
-CHECKS: tuple[Check, ...] = (outside_run, invalid_clients)
+CHECKS: tuple[Check, ...] = (outside_run, invalid_networks)
 
 
 def check_firewalls(

@@ -22,10 +22,10 @@ def exposed_machines(context: PreflightContext) -> Iterator[Finding]:
     members = ETCD if context.plan.etcd.topology == EXTERNAL else CONTROL_PLANE
     for host, node in context.hosts_with_facts():
         has_etcd = members in host.groups and not host.firewall.foreign_etcd
-        if found := exposure.describe_exposure(
+        if found := exposure.find_exposure(
             node, host.node_ip, host.firewall, is_node=host.is_kubernetes, has_etcd=has_etcd
         ):
-            yield warning(host.name, exposure.CHECK, found, exposure.STEP)
+            yield warning(host.name, exposure.CHECK, found.found, found.step)
 
 
 def implicit_addresses(context: PreflightContext) -> Iterator[Finding]:

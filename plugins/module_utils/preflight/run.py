@@ -40,6 +40,7 @@ from .forecast import after_removal
 from .ignored_files import check_ignored_files
 from .kubelet import check_cloud_provider
 from .kubespray import check_variables as check_kubespray_variables
+from .packet_filter import FilterPlan, plan_filters
 from .pod_network import check_cpu_levels, check_pod_network
 
 CHECKS = (
@@ -73,6 +74,7 @@ class PreflightResult:
     openings: Mapping[str, list[dict[str, Any]]]
     # The connections to test, by source.
     probes: Mapping[str, list[Probe]] = field(default_factory=dict)
+    filters: FilterPlan = field(default_factory=FilterPlan)
 
     @property
     def fatal(self) -> tuple[Finding, ...]:
@@ -135,12 +137,15 @@ def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping
     if foreign.is_only_cluster:
         return PreflightResult(inputs, plan, tuple(sorted({*findings, *others}, key=_order)), {})
     closed, openings = preflight_firewall.check_firewalls(context, addon_ports(addons))
+    filters = plan_filters(context, raw_inputs.get("groups") or {})
+    others += filters.findings
     every = {*findings, *plan.findings, *closed, *(finding for check in CHECKS for finding in check(context))}
     every = {finding for finding in every if finding.host not in foreign.hosts}
     if raw_inputs.get("adopting"):
         machines = {host.name for host, _node in context.etcd_machines()}
         every = {finding for finding in every if not (finding.host in machines and finding.check in MEMBER_CHECKS)}
-    return PreflightResult(inputs, plan, tuple(sorted({*every, *others}, key=_order)), openings, plan_probes(context))
+    ordered = tuple(sorted({*every, *others}, key=_order))
+    return PreflightResult(inputs, plan, ordered, openings, plan_probes(context), filters)
 
 
 def find(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping[str, Any]]) -> list[Finding]:

@@ -9,6 +9,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..firewall.packet_filter import parse_filter
+from ..site.facts import parse_packet_filter
 from ..site.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, LB, WORKER
 from ..site.scope import staying_scope
 from .machines import STAYING
@@ -70,6 +72,14 @@ class RemovalSchedule:
         staying = sorted(candidates.difference(self.inputs.names))
         return [name for name in staying if isinstance(self.inputs.hosts.get(name, {}).get("backups"), Mapping)]
 
+    def _filtered_hosts(self) -> list[str]:
+        """The remaining hosts, if their packet filters admit a machine that leaves."""
+        facts = (parse_packet_filter(node.get("packet_filter")) for node in self.inputs.hosts.values())
+        filters = filter(None, (parse_filter(found.config) for found in facts))
+        if not any(name in config.machines for config in filters for name in self._retired):
+            return []
+        return sorted(self._hosts_with(CONTROL_PLANE, WORKER, ETCD).difference(self._retired, self.plan.request.due))
+
     def _members(self, planned: list[dict[str, Any]]) -> list[dict[str, Any]]:
         """The items for add_host. A host can appear several times, because each group has its own order."""
 
@@ -89,6 +99,7 @@ class RemovalSchedule:
         groups = {
             "kube_removal_report": [name for name in staying if name not in self.plan.request.due],
             "kube_removal_monitors": self._staying_monitors,
+            "kube_removal_filters": self._filtered_hosts(),
         }
         if replacement:
             wiped_first = hosts_in(GROUP.format(turn=FIRST, part="reset"))

@@ -7,7 +7,14 @@ from __future__ import annotations
 
 import re
 
-from ..common.paths import HAPROXY_DROP_IN, HAPROXY_SCRIPT, MARKER, NFTABLES_DROP_IN, NFTABLES_RULES
+from ..common.paths import (
+    HAPROXY_DROP_IN,
+    HAPROXY_SCRIPT,
+    MARKER,
+    NFTABLES_DROP_IN,
+    NFTABLES_RULES,
+    PACKET_FILTER_TABLE,
+)
 from ..host.operations import RECORD_PATHS
 
 # The roles write this marker into the first lines of every file that could also have existed before.
@@ -199,7 +206,7 @@ CNI_SHARED_CHAIN = re.compile(r"CNI-(?:HOSTPORT-(?:DNAT|SNAT|MASQ|SETMARK)|FORWA
 # The ingress drill cuts off a node's pods with this table.
 DRILL_TABLE = "inet quorum_kubeadm_drill"
 NFT_TABLES = (
-    "ip kube-proxy", "ip6 kube-proxy", "ip flannel-ipv4", "ip6 flannel-ipv6", DRILL_TABLE,
+    "ip kube-proxy", "ip6 kube-proxy", "ip flannel-ipv4", "ip6 flannel-ipv6", DRILL_TABLE, PACKET_FILTER_TABLE,
     "inet kube-network-policies",
     # Calico creates its ARP table even if it uses iptables for everything else.
     "ip calico", "ip6 calico", "arp calico-arp",

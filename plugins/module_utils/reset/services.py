@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Find the files, units and accounts of backups, monitoring and package credentials. Changes nothing.
+"""Find the files, units and accounts of backups, monitoring, the packet filter and package logins. Changes nothing.
 
 These files do not prove which tool set up Kubernetes: the roles can also be used on hosts of other clusters.
 """
@@ -12,6 +12,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from ..common.paths import PACKET_FILTER, PACKET_FILTER_DROP_IN
 from ..host.host import Host
 from ..host.source_files import APT_AUTH, APT_SETTINGS, APT_SOURCE, DNF_SOURCE
 from ..host.systemd import read_units
@@ -80,7 +81,8 @@ EXPORTERS = Service(
     trees=("/var/lib/quorum-kubeadm-metrics",),
     account="kube-monitor",
 )
-ALL = (BACKUPS, MONITOR, EXPORTERS)
+FILTER = Service(units=("filter.timer", "filter.service"), files=(PACKET_FILTER_DROP_IN, PACKET_FILTER))
+ALL = (BACKUPS, MONITOR, EXPORTERS, FILTER)
 # Files that stay on disk and are owned by one of the accounts.
 ACCOUNT_DATA = {BACKUPS.account: (RECEIVED_BACKUPS,), EXPORTERS.account: MONITOR_DATA}
 

@@ -6,9 +6,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import dataclass
 
 from ..common.addresses import parse_address, parse_network
-from ..common.next_steps import OR, Manual, NextStep, SetVariable
+from ..common.next_steps import OR, Manual, NextStep, Playbook, SetVariable, join_steps
 from ..firewall import ports as pt
 from ..firewall.openings import Target, evaluate
 from ..firewall.settings import AUTO, PUBLIC, FirewallSettings
@@ -23,12 +24,28 @@ INTERNAL = tuple(map(parse_network, (*_PRIVATE, "127.0.0.0/8", "169.254.0.0/16",
 STRANGERS = {4: "203.0.113.254", 6: "2001:db8:ffff::1"}
 ENCRYPTED = (pt.WIREGUARD, pt.CILIUM_WIREGUARD, pt.IPSEC)
 CLEAR_TUNNELS = (pt.VXLAN, pt.CILIUM_POOL, pt.GENEVE, pt.CALICO_VXLAN)
-STEP = NextStep(
-    Manual("Protect the machines as docs/security.md describes"),
-    OR,
-    ". If your provider's network already does that, ",
-    SetVariable("kube_node_network", "private"),
-)
+ETCD_PORTS = (("etcd", "tcp", 2379), ("etcd's peer port", "tcp", 2380))
+_CLOSE_PORTS = NextStep(SetVariable("kube_host_packet_filter", value=True), " and run ", Playbook("site"))
+_ENCRYPT = Manual("Encrypt the pod network as docs/security.md describes")
+
+
+@dataclass(frozen=True)
+class Exposure:
+    # The ports that strangers can reach.
+    ports: tuple[str, ...]
+    is_unencrypted: bool
+
+    @property
+    def found(self) -> str:
+        problems = [f"no firewall on it keeps strangers from {', '.join(self.ports)}"] if self.ports else []
+        problems += ["pod traffic to other nodes is not encrypted"] if self.is_unencrypted else []
+        return f"it has a public address: {', and '.join(problems)}"
+
+    @property
+    def step(self) -> NextStep:
+        steps = [*([NextStep(_ENCRYPT)] if self.is_unencrypted else []), *([_CLOSE_PORTS] if self.ports else [])]
+        private = SetVariable("kube_node_network", "private")
+        return NextStep(join_steps(". ", steps), OR, ". If your provider's network protects the machines, ", private)
 
 
 def is_public(address: str, node_network: str = AUTO) -> bool:
@@ -38,7 +55,7 @@ def is_public(address: str, node_network: str = AUTO) -> bool:
     return not any(parsed in network for network in INTERNAL)
 
 
-def _node_ports(settings: FirewallSettings) -> Iterator[tuple[str, str, int]]:
+def node_ports(settings: FirewallSettings) -> Iterator[tuple[str, str, int]]:
     """These listen on all addresses. WireGuard is left out, because it ignores strangers."""
     yield "the kubelet", "tcp", 10250
     if settings.kube_proxy:
@@ -54,26 +71,24 @@ def _is_open(node: NodeInfo, entry: InterfaceAddress, protocol: str, port: int) 
     return not (verdict.closed or verdict.unsure)
 
 
-def describe_exposure(
+def find_exposure(
     node: NodeInfo, address: str, settings: FirewallSettings, *, is_node: bool, has_etcd: bool
-) -> str:
-    """address: the machine's address in the cluster. Returns "" if nothing is exposed."""
+) -> Exposure | None:
+    """address: the machine's address in the cluster."""
     entries = [entry for entry in node.addresses if not LOCAL_INTERFACE.fullmatch(entry.interface)]
     public = [
         one for one in entries if (":" in one.address) == (":" in address) and is_public(one.address, settings.network)
     ]
     reachable = []
-    for entry in public:
-        ports = list(_node_ports(settings)) if is_node else []
-        ports += (
-            [("etcd", "tcp", 2379), ("etcd's peer port", "tcp", 2380)] if has_etcd and entry.address == address else []
-        )
+    for entry in () if settings.packet_filter else public:
+        ports = [
+            *(node_ports(settings) if is_node else ()),
+            *(ETCD_PORTS if has_etcd and entry.address == address else ()),
+        ]
         reachable += [
             f"{name} ({port}/{protocol})" for name, protocol, port in ports if _is_open(node, entry, protocol, port)
         ]
-    problems = [f"no firewall on it keeps strangers from {', '.join(dict.fromkeys(reachable))}"] if reachable else []
     features = set(settings.features)
-    is_clear = (settings.routed or features.intersection(CLEAR_TUNNELS)) and features.isdisjoint(ENCRYPTED)
-    if is_node and is_clear and any(entry.address == address for entry in public):
-        problems.append("pod traffic to other nodes is not encrypted")
-    return f"it has a public address: {', and '.join(problems)}" if problems else ""
+    is_clear = bool(settings.routed or features.intersection(CLEAR_TUNNELS)) and features.isdisjoint(ENCRYPTED)
+    is_unencrypted = is_node and is_clear and any(entry.address == address for entry in public)
+    return Exposure(tuple(dict.fromkeys(reachable)), is_unencrypted) if reachable or is_unencrypted else None

@@ -33,6 +33,8 @@ class InterfaceAddress:
     prefix: int
     # 0 if unknown.
     mtu: int = 0
+    # An IPv6 privacy address.
+    temporary: bool = False
 
     @property
     def network(self) -> Network:
@@ -154,6 +156,22 @@ class KernelFacts:
 
 
 @dataclass(frozen=True)
+class PacketFilterFacts:
+    exists: bool = False
+    # See firewall/packet_filter.py.
+    config: str = ""
+    is_loaded: bool = False
+    is_enabled: bool = False
+
+
+def parse_packet_filter(raw: Any) -> PacketFilterFacts:
+    found = read.mapping(raw)
+    return PacketFilterFacts(
+        bool(found), read.text(found.get("config")), bool(found.get("loaded")), bool(found.get("enabled"))
+    )
+
+
+@dataclass(frozen=True)
 class NodeInfo:
     """The facts of one host. None, "" and empty mean unknown."""
 
@@ -208,6 +226,7 @@ class NodeInfo:
     # Firewall chains that may block ports, and the address that Ansible connects from.
     firewall: tuple[Chain, ...] = ()
     controller: str = ""
+    packet_filter: PacketFilterFacts = PacketFilterFacts()
 
     def interface_with(self, address: str) -> InterfaceAddress | None:
         return next((entry for entry in self.addresses if entry.address == address), None)
@@ -247,6 +266,7 @@ def _addresses(rows: Any) -> tuple[InterfaceAddress, ...]:
             read.text(row["address"]),
             read.number(row.get("prefix")) or 0,
             read.number(row.get("mtu")) or 0,
+            bool(row.get("temporary")),
         )
         for row in read.rows(rows)
         if is_address(read.text(row.get("address")))
@@ -389,4 +409,5 @@ def parse_node_info(name: str, raw: Mapping[str, Any]) -> NodeInfo:
         settings=parse_settings(raw),
         firewall=parse_chains(read.rows(read.mapping(raw.get("firewall")).get("chains"))),
         controller=read.text(read.mapping(raw.get("firewall")).get("client")),
+        packet_filter=parse_packet_filter(raw.get("packet_filter")),
     )

@@ -62,6 +62,12 @@ def stage_hosts(plan: Facts, layout: Facts, request: SiteRequest) -> dict[str, l
     }
 
 
+def filter_inputs(filters: Facts, name: str) -> dict[str, Any]:
+    """The input of tasks/cluster/packet_filter.yml. filters: that part of the plan."""
+    change = filters.get("changes", {}).get(name)
+    return {"change": change, "required": filters["required"], "leaving": filters["leaving"]} if change else {}
+
+
 class SiteSchedule:
     def __init__(self, plan: Facts, layout: Facts, nodes: Mapping[str, Facts], request: SiteRequest) -> None:
         self._plan, self._layout, self._nodes, self._request = plan, layout, nodes, request
@@ -72,6 +78,7 @@ class SiteSchedule:
                 self._hosts.setdefault(group.removeprefix(PREFIX), set()).add(name)
         self._cluster_nodes = set(layout["nodes"])
         self._proxies = set(layout["local_proxies"])
+        self._filters = plan.get("filters") or {}
         # A running cluster has no start during which the images could load.
         self._images_early = request.images_early or not self._in(INIT)
 
@@ -103,6 +110,7 @@ class SiteSchedule:
             "etcd_guard": {name for name in present.intersection(layout["control_planes"]) if self._is_unguarded(name)},
             "eviction_guard": self._in(PREPARE).intersection(layout["control_planes"]),
             "etcd_configured": self._in(PREPARE) & self._in(f"etcd_{ETCD_KEEP}"),
+            "packet_filter": set(self._filters.get("changes", ())),
             "new_cluster": present if first else set(),
             "load_balancer": {name for name in present & set(layout["load_balancers"]) if not self._is_serving(name)},
             **self._proxy_groups(),
@@ -185,6 +193,7 @@ class SiteSchedule:
             "ca_pem": plan["ca_pem"] or "",
             "second_endpoint": plan.get("second_endpoint") or {},
             "firewall_openings": (plan.get("openings") or {}).get(name, []),
+            "packet_filter": filter_inputs(self._filters, name),
             "bundle_urls": [
                 f"http://{host_port(plan['node_ips'][host], self._request.share_port)}" for host in self._in(SHARE)
             ],

@@ -75,6 +75,7 @@ LAYERS = (
     Layer("swap", ("services", "kubelet"), check="memory", pattern="swap is on"),
     Layer("memory", MACHINE),
     Layer("clocks", ("certificates", *MACHINE), LEADERS),
+    Layer("outdated filter", (), ("kubelet api", *TRAFFIC), "packet filter", "has missed a change"),
     Layer("kernel", ("probe pods", *TRAFFIC)),
     Layer("agreement", ("certificates", *CONTROL_PLANE, "kubelet api"), ("token keys", *TOKEN_CLIENTS)),
     Layer("token keys", (), TOKEN_CLIENTS),
@@ -139,6 +140,7 @@ LAYERS = (
     Layer("upstream dns"),
     Layer("network policies"),
     Layer("exposure"),
+    Layer("packet filter"),
     Layer("kubelet api"),
     Layer("add-ons"),
     # No other failure deletes a Service.

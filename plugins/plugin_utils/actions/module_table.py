@@ -62,6 +62,7 @@ CHANGES = {
     "move_host",
     "node_reset",
     "node_settled",
+    "packet_filter",
     "pki_restore",
     "reconcile_step",
     "static_pods",

@@ -35,6 +35,8 @@ HOST_CHANGES = (
 
 INIT_LOGIN = "__init_login"
 
+PACKET_FILTER = "__packet_filter"
+
 PORTS_SENT = "__ports_sent"
 PORTS_EXPECTED = "__ports_expected"
 PORTS_CAPTURED = "__ports_captured"
@@ -50,6 +52,7 @@ DIFF_TASKS = {
     "backups": "__etcd_backup_config_result",
     "defrag-timer": "__etcd_defrag_timer",
     "firewall": "__diff_firewall",
+    "packet-filter": "__diff_packet_filter",
     "renewal-timer": "__kube_certificates_timer",
 }
 DIFF_ROLES = {

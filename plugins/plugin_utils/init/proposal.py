@@ -207,7 +207,7 @@ def _permanent_choices(proposal: Proposal, directory: str) -> None:
     networks_by_address = {first(own["kube_node_ip"]): own.get("kube_node_network", AUTO) for own in nodes}
     is_exposed = any(is_address(address) and is_public(address, kind) for address, kind in networks_by_address.items())
     if is_exposed and proposal.cluster["kube_cni"] == "flannel":
-        reason = "The node addresses are public, so pod traffic is encrypted. It cannot be changed later."
+        reason = "The node addresses are public, so pod traffic is encrypted."
         proposal.choose("kube_cni_flannel_backend", "wireguard", reason)
 
 
@@ -226,6 +226,14 @@ def _api_security(proposal: Proposal) -> None:
         proposal.choose(
             "kube_control_plane_pod_security", {"defaults": {"warn": "baseline", "audit": "baseline"}}, reason
         )
+
+
+def _packet_filter(proposal: Proposal) -> None:
+    reason = (
+        "Only the cluster's machines reach etcd, the kubelets and the pod network. "
+        "SSH, the API, NodePorts and host ports stay open."
+    )
+    proposal.choose("kube_host_packet_filter", True, reason)
 
 
 def _cidrs(proposal: Proposal, families: Sequence[int]) -> None:
@@ -317,5 +325,6 @@ def propose(
     _permanent_choices(proposal, directory)
     _production(proposal)
     _api_security(proposal)
+    _packet_filter(proposal)
     choose_host_settings(proposal, families)
     return proposal

@@ -92,9 +92,7 @@ def review(proposal: Proposal) -> list[Finding]:
         open_firewalls(proposal, blocking)
         findings = _findings(proposal)
     elif not objections:
-        proposal.choose(
-            "kube_host_firewall", "check", "site has no port to open. It never closes any (docs/security.md)."
-        )
+        proposal.choose("kube_host_firewall", "check", "site has no port to open in the machines' own firewalls.")
     # Preflight reports the overlaps with the machines' own networks.
     has_overlap = any(finding.check == "overlap" for finding in findings)
     own = [finding for finding in proposal.findings if finding.check != "route" or not has_overlap]

@@ -41,6 +41,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.move.plan import (
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import ClusterLayout
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule import filter_inputs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
@@ -127,8 +128,12 @@ class Step(OperationStep):
         if not plan.moves:
             return OperationPlan(findings, plan.lines(), values=values)
         groups = groups_of(plan, facts, site["openings"])
-        inputs = {
+        inputs: dict[str, dict[str, Any]] = {
             name: {"openings": openings_for_both(facts.hosts[name], site["openings"][name])}
             for name in groups["kube_move_firewall"]
         }
+        filters = site.get("filters") or {}
+        groups["kube_move_packet_filter"] = list(filters.get("changes", ()))
+        for name in groups["kube_move_packet_filter"]:
+            inputs.setdefault(name, {})["packet_filter"] = filter_inputs(filters, name)
         return OperationPlan(findings, plan.lines(), groups, inputs, values)

@@ -58,6 +58,7 @@ Results:
         etcd_joining_addresses: The addresses of these hosts, because etcd does not know the name of a member that never
             started.
         etcd_groups: The groups of each host for the plays on etcd.
+        filters: The `changes` of the packet filters by host, and the options of `packet_filter_report`.
     inputs: For every host of the play a digest of everything that its tasks depend on (the roles' variables, the
         groups, the addresses, the collection itself). The modules that configure a host take it in their option
         `receipt`. Empty for a host that has a secret in these variables.
@@ -322,12 +323,14 @@ class Step(StepAction):
         """It has no groups, because site_schedule forms them."""
         site = preflight.plan
         values = {**site.as_dict(), "openings": preflight.openings, "probes": preflight.probes}
+        values["filters"] = preflight.filters.as_dict()
         if preflight.fatal:
             return OperationPlan(preflight.findings, values=values)
         text = report.plan_text(site.state, site.seed, site.etcd.describe(site.hosts), table_width(self._display))
         lines = [text, pod_network] if pod_network else [text]
         if preflight.inputs.local_endpoint:
             lines.append(site.proxies.describe(preflight.inputs.local_endpoint))
+        lines += preflight.filters.describe()
         if site.state == NEW and not preflight.inputs.rules.restores:
             lines.append(describe_fixed_settings(PreflightContext(preflight.inputs, {}, site), variables))
         return OperationPlan(preflight.findings, lines, values=values)

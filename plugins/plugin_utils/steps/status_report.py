@@ -21,7 +21,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from datetime import datetime, timezone
 from typing import Any
 
@@ -106,20 +106,21 @@ def backup_line(layout: Mapping[str, Any], nodes: Mapping[str, Any], hostvars: M
 def exposure_rows(
     layout: Mapping[str, Any], nodes: Mapping[str, Any], hostvars: Mapping[str, Any]
 ) -> list[dict[str, Any]]:
-    hosts: dict[str, list[str]] = {}
+    hosts: dict[exposure.Exposure | None, list[str]] = {}
     for name in (name for name, facts in nodes.items() if facts):
         variables, roles = hostvars[name], layout["host_roles"][name]
         settings = parse_settings({key: plain(variables[key]) for key in FIREWALL_VARIABLES if key in variables})
-        found = exposure.describe_exposure(
-            parse_node_info(name, nodes[name]),
+        node = parse_node_info(name, nodes[name])
+        found = exposure.find_exposure(
+            node,
             address_of(name, variables),
-            settings,
+            replace(settings, packet_filter=node.packet_filter.is_loaded),
             is_node="control_plane" in roles or "worker" in roles,
             has_etcd="etcd" in roles and not settings.foreign_etcd,
         )
         hosts.setdefault(found, []).append(name)
     return [
-        Row(exposure.CHECK, host_list(names), "warn", found, exposure.STEP).result()
+        Row(exposure.CHECK, host_list(names), "warn", found.found, found.step).result()
         for found, names in hosts.items()
         if found
     ]

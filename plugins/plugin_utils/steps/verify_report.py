@@ -78,6 +78,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.local_proxie
     check_local_proxies,
     mark_outside_failures,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.packet_filters import check_packet_filters
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.service_endpoints import without_private_endpoints
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (
@@ -169,9 +170,8 @@ def with_local_proxies(hosts: HostResults, layout: Result, read_hosts: Iterable[
     )
 
 
-def _proxy_rows(hosts: HostResults, depth: str) -> list[Row]:
+def _missed_changes(rows: list[Row], depth: str) -> list[Row]:
     """A worker that has missed a change must not fail another playbook, unless that needs the worker."""
-    rows = check_local_proxies(hosts)
     if depth != causes.ADVISORY:
         return rows
     return [replace(row, status="warn", suspect=True) if row.status == "fail" else row for row in rows]
@@ -201,7 +201,8 @@ def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dic
     depth = args.get("diagnosis", causes.NONE)
     diagnosis = [] if depth == causes.NONE else diagnose_hosts(hosts, args["control_planes"], args["etcd_members"])
     rows += causes.advisory(diagnosis) if depth == causes.ADVISORY else diagnosis
-    listed = [row.result() for row in (*rows, *_proxy_rows(hosts, depth))]
+    filters = check_packet_filters(hosts, joined.difference(due), args.get("read_hosts"))
+    listed = [row.result() for row in (*rows, *_missed_changes([*check_local_proxies(hosts), *filters], depth))]
     returned = [row for result in (cluster, addons) for row in result.get("rows") or []]
     returned = without_private_endpoints(returned, [hosts.results.get(name) for name in args["control_planes"]])
     listed += [with_kubelet_log({**row, **{key: str(row[key]) for key in COLUMNS}}, hosts) for row in returned]

@@ -11,3 +11,5 @@ kube_host_addon_modules: []
 kube_host_firewall: check
 kube_host_firewall_clients: []
 kube_host_firewall_openings: []
+kube_host_packet_filter: false
+kube_host_packet_filter_trusted: []

@@ -102,6 +102,18 @@ argument_specs:
         type: list
         elements: str
         default: []
+      kube_host_packet_filter:
+        description:
+          - Drop traffic from outside the cluster to etcd, the kubelet, kube-proxy's health check and the overlay. With flannel,
+            also drop it to the pod and Service networks. SSH, the API, NodePorts and host ports are not affected.
+          - The playbooks apply this, because the role alone does not know the other machines.
+        type: bool
+        default: false
+      kube_host_packet_filter_trusted:
+        description: Networks and addresses outside the cluster that pass the packet filter, such as your own Prometheus.
+        type: list
+        elements: str
+        default: []
       kube_host_firewall_openings:
         description: Set by the playbooks. All traffic to allow, in the format of M(quorum.kubeadm.host_firewall).
         type: list

@@ -227,7 +227,7 @@ def test_a_controller_outside_is_named() -> None:
 )
 def test_clients_as_people_write_them(value: Any, clients: tuple[str, ...], invalid: tuple[str, ...]) -> None:
     settings = parse_settings({"kube_host_firewall_clients": value})
-    assert (settings.clients, settings.invalid_clients) == (clients, invalid)
+    assert (settings.clients, tuple(text for _name, text in settings.invalid_networks)) == (clients, invalid)
 
 
 def test_each_firewall_is_judged_once(monkeypatch: pytest.MonkeyPatch) -> None:
