@@ -6,21 +6,27 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 import subprocess
 from collections.abc import Collection, Iterator, Sequence
+from functools import partial
 
 import yaml
 
-from lab import nodes, quick_start, vmimage, vmvars
+from lab import faults, nodes, quick_start, version, vmimage, vmvars
+from lab.releases import RELINKED
+from lab.shell import wait_for
 from tests.e2e.support import Run, Site
+from tests.faults.first_use.cloud_stranger import CLOSED, NODE, PUBLISHED, unless_reaches
 from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep
 from tests.faults.support.steps import Passed, problem_of
+from tests.lanes import KUBE_VERSION
 
-GATEWAY, PLANES, WORKER = "lb1", quick_start.MACHINES, "w1"
+GATEWAY, PLANES, WORKER, NEW_PLANE = "lb1", quick_start.MACHINES, "w1", "cp4"
 MACHINES, VMS = (GATEWAY, *PLANES, WORKER), ("cp1", WORKER)
 SETUP = (
     "Three containers, which the controller reaches only through a NAT gateway in the lab. They also share a subnet "
@@ -64,6 +70,7 @@ class CloudCampaign:
         self.site, self.settings = site, site.settings
         site.cluster.work /= "cloud"
         site.passes_version = False
+        site.version = version.recorded(site.inventory) or site.version
 
     def play(self, playbook: str, *arguments: str) -> Run:
         run = self.site.play(f"playbooks/{playbook}.yml", *arguments, callback="quorum.kubeadm.progress")
@@ -96,6 +103,7 @@ class CloudCampaign:
 
     def init_behind_nat(self) -> str:
         self.recreate(MACHINES)
+        self.site.version = RELINKED
         for number, name in enumerate((*PLANES, WORKER), 1):
             private = self.settings.node(name).address
             self.site.on(GATEWAY, "sh", "-c", NAT.format(public=self.public(name), private=private))
@@ -149,16 +157,78 @@ class CloudCampaign:
             self.play("add_nodes", "-e", f"nodes={WORKER}")
         )
 
-    def warnings(self) -> str:
+    def without_filter(self) -> str:
+        """This also shows that the stranger's probes can succeed."""
         self.kubectl("apply", "-f", "-", stdin=json.dumps(POLICY))
+        before = self.site.cluster.processes()
+        problem = problem_of(self.play("site", "-e", "kube_host_packet_filter=false"))
         status = self.play("status", "-e", "kube_node_network=public output=json").text
         verify = json.dumps(self.play("verify", "-e", "verify_probe_pods=false").verify)
-        return lacks(status, "default/deny", "the pod network (8472/udp)", "not encrypted") or lacks(
-            verify, "default/deny"
+        self.kubectl("delete", "-f", "-", stdin=json.dumps(POLICY))
+        return (
+            problem
+            or lacks(status, "default/deny", "the pod network (8472/udp)", "not encrypted")
+            or lacks(verify, "default/deny")
+            or unless_reaches(self.site, PUBLISHED | CLOSED)
+            or lacks(self.play("site").text, "Packet filter: drop outside traffic", "verify: passed")
+            or unless_reaches(self.site)
+            or ("" if self.site.cluster.processes() == before else "a process has restarted")
         )
+
+    def flushed(self) -> str:
+        def is_loaded() -> bool:
+            return "quorum-kubeadm-filter" in self.site.on(WORKER, "nft", "list", "tables")
+
+        for verb in ("start", "reload", "stop"):
+            self.site.on(WORKER, "systemctl", verb, "nftables")
+            if not is_loaded():
+                return f"the filter is gone after systemctl {verb} nftables"
+        self.site.on(WORKER, "nft", "flush", "ruleset")
+        wait_for("the packet filter", is_loaded, 65, pause=1)
+        return ""
+
+    def replace(self) -> str:
+        """The worker is off, so it misses the new address."""
+        nodes.up(self.settings, [NEW_PLANE])
+        address = self.settings.node(NEW_PLANE).address
+        if problem := self.play("init", "-e", f"init_add={address} init_control_planes={address}").problem():
+            return problem
+        faults.kill(self.settings, [WORKER])
+        run = self.play("replace_node", "-e", f"nodes=cp3 replacement={NEW_PLANE}")
+        faults.start(self.settings, [WORKER])
+        hosts = self.site.inventory / "hosts.yml"
+        content = yaml.safe_load(hosts.read_text("utf-8"))
+        for group in (content["all"], *content["all"]["children"].values()):
+            group["hosts"].pop("cp3", None)
+        hosts.write_text(yaml.safe_dump(content, sort_keys=False), "utf-8")
+        admitted = self.site.on(NODE, "nft", "list", "table", "inet", "quorum-kubeadm-filter")
+        return (
+            problem_of(run)
+            or lacks(run.text, "could not update its packet filter")
+            or ("cp3 is still admitted" if self.settings.node("cp3").address in admitted else "")
+            or lacks(self.play("status", "-e", "output=json").text, f"drops the traffic of {NEW_PLANE}")
+            or problem_of(self.play("site"))
+            or problem_of(self.play("verify"))
+        )
+
+    def reboot(self) -> str:
+        nodes.allow_reboots(self.settings, [NODE, WORKER])
+        return problem_of(self.play("reboot", "-e", f"nodes={NODE},{WORKER}")) or unless_reaches(self.site)
+
+    def upgrade(self) -> str:
+        self.site.version = KUBE_VERSION
+        version.record(self.site.inventory, KUBE_VERSION)
+        return problem_of(self.play("upgrade", "-e", f"kube_version={KUBE_VERSION}")) or unless_reaches(self.site)
+
+    def reset(self) -> str:
+        problem = self.play("reset", "-e", "nodes=all confirm=kubernetes").problem()
+        left = "nft list tables; systemctl list-units --all --plain; find /etc -path '*quorum*'"
+        listings = (self.site.on(name, "sh", "-c", left) for name in (*PLANES, NEW_PLANE, WORKER))
+        return problem or " ".join(re.findall(r"\S*(?:kubeadm|packet)-filter\S*", " ".join(listings)))
 
     def with_vip(self) -> str:
         self.recreate(PLANES)
+        self.site.version = KUBE_VERSION
         self.init("-e", f"kube_vip={self.settings.vip}")
         run = self.play("site")
         return (
@@ -192,7 +262,13 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
         ("`site` passes although ICMP is filtered, and kubectl works through the NAT", campaign.install),
         ("anonymous requests are limited, and a privileged pod gets a warning", campaign.api_defaults),
         ("`init_add` adds a worker, which joins only once VXLAN passes", campaign.add_worker),
-        ("`status` warns about public addresses, and with `verify` about a NetworkPolicy", campaign.warnings),
+        ("a stranger reaches only SSH, the API, a NodePort and a host port", partial(unless_reaches, site)),
+        ("without the filter it reaches everything, `status` warns, and `site` restores it", campaign.without_filter),
+        ("the filter survives nftables.service and a flush", campaign.flushed),
+        ("a worker that was off during a replacement is named, and `site` updates its filter", campaign.replace),
+        ("the ports stay closed after `reboot`", campaign.reboot),
+        ("the ports stay closed after `upgrade`", campaign.upgrade),
+        ("`reset` removes the filter", campaign.reset),
         ("`init` adds a VIP to the local proxies", campaign.with_vip),
         ("on public addresses, `init` chooses WireGuard, and `site` passes", campaign.install_vms),
         ("a capture shows the pods' requests inside the tunnel, but not on the network", campaign.capture),
