@@ -10,20 +10,19 @@ is waiting for. No lock is needed: nothing restarts, and a request can be decide
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
 from ..common.text_tables import host_list
+from ..common.unchecked import mapping
+from ..common.yaml_source import load_yaml
 from ..errors import ApiError, KubeadmError, UnreachableError
 from ..kube import kubelet_approval as approval
 from ..kube.client import TRANSIENT, KubeApi
 from ..kube.csr_reader import read_stored_request
 from ..kube.kubelet_csr import USER, parse_csr
 from .timer_plan import UNIT
-
-_SERVER_TLS_BOOTSTRAP = re.compile(r"^serverTLSBootstrap: true$", re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -34,8 +33,11 @@ class ApprovalReport:
 
 
 def requests_certificates(kubelet_config: str | None) -> bool:
-    """Whether kubelets with this configuration, as kubeadm writes it, request their serving certificates."""
-    return bool(_SERVER_TLS_BOOTSTRAP.search(kubelet_config or ""))
+    """Whether kubelets with this configuration request their serving certificates. If it is damaged, they may."""
+    try:
+        return mapping(load_yaml(kubelet_config or "")).get("serverTLSBootstrap") is True
+    except ValueError:
+        return True
 
 
 def approve_kubelets(connect: Callable[[], KubeApi]) -> ApprovalReport:

@@ -12,6 +12,8 @@ from dataclasses import dataclass, field
 from pathlib import PurePath
 from typing import Any
 
+from ansible.module_utils.parsing.convert_bool import boolean
+
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import validators as read
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import (
     LOOPBACKS,
@@ -228,7 +230,11 @@ def _api_security(proposal: Proposal) -> None:
         )
 
 
-def _packet_filter(proposal: Proposal) -> None:
+def _node_security(proposal: Proposal) -> None:
+    """Without the renewal timer, verified kubelets would need a manual step every year."""
+    if boolean(proposal.cluster["kube_certificates_renewal_timer"], strict=False):
+        reason = "The API servers verify the kubelets. The renewal timer approves their certificates."
+        proposal.choose("kube_kubelet_serving_certificates", True, reason)
     reason = (
         "Only the cluster's machines reach etcd, the kubelets and the pod network. "
         "SSH, the API, NodePorts and host ports stay open."
@@ -325,6 +331,6 @@ def propose(
     _permanent_choices(proposal, directory)
     _production(proposal)
     _api_security(proposal)
-    _packet_filter(proposal)
+    _node_security(proposal)
     choose_host_settings(proposal, families)
     return proposal

@@ -14,10 +14,11 @@ from functools import partial
 
 import yaml
 
-from lab import faults, nodes, quick_start, version, vmimage, vmvars
+from lab import faults, nodes, quick_start, version, vmimage
 from lab.releases import RELINKED
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
+from tests.faults.first_use import cloud_kubelets, cloud_vms
 from tests.faults.first_use.cloud_stranger import CLOSED, NODE, PUBLISHED, unless_reaches
 from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
@@ -27,7 +28,7 @@ from tests.faults.support.steps import Passed, problem_of
 from tests.lanes import KUBE_VERSION
 
 GATEWAY, PLANES, WORKER, NEW_PLANE = "lb1", quick_start.MACHINES, "w1", "cp4"
-MACHINES, VMS = (GATEWAY, *PLANES, WORKER), ("cp1", WORKER)
+MACHINES = (GATEWAY, *PLANES, WORKER)
 SETUP = (
     "Three containers, which the controller reaches only through a NAT gateway in the lab. They also share a subnet "
     "that connects nothing. The filter is at the interface's ingress hook, which preflight does not read. The last "
@@ -49,15 +50,6 @@ POLICY = {
     "metadata": {"name": "deny"},
     "spec": {"podSelector": {}},
 }
-# Lists the interfaces on which a request of verify's probe pods can be read.
-CAPTURE = """
-import socket
-capture = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(3))
-while True:
-    packet, (interface, *_rest) = capture.recvfrom(2000)
-    if b"GET /hostname" in packet:
-        print(interface, file=open("/run/readable", "a"), flush=True)
-"""
 
 
 def lacks(text: str, *phrases: str) -> str:
@@ -89,6 +81,7 @@ class CloudCampaign:
         return result.stdout + result.stderr
 
     def recreate(self, names: Sequence[str], vms: Sequence[str] = ()) -> None:
+        self.site.version = KUBE_VERSION
         nodes.down(self.settings)
         shutil.rmtree(self.site.inventory, ignore_errors=True)
         nodes.up(self.settings, names, vmimage.SUITE, vms)
@@ -228,7 +221,6 @@ class CloudCampaign:
 
     def with_vip(self) -> str:
         self.recreate(PLANES)
-        self.site.version = KUBE_VERSION
         self.init("-e", f"kube_vip={self.settings.vip}")
         run = self.play("site")
         return (
@@ -236,22 +228,6 @@ class CloudCampaign:
             or lacks(run.text, "through a local proxy")
             or lacks(self.kubectl("cluster-info"), f"running at https://{self.settings.vip}:8443")
         )
-
-    def install_vms(self) -> str:
-        self.recreate(VMS, VMS)
-        self.init("-e", "kube_node_network=public", addresses=[self.settings.node(name).address for name in VMS])
-        chosen = yaml.safe_load((self.site.inventory / "group_vars" / "all.yml").read_text("utf-8"))
-        slow = {"kube_preflight_min_cpus_control_plane": 1, "kube_source": "bundle", **vmvars.ONE_CPU}
-        quick_start.write_overrides(self.site.inventory, slow)
-        run = self.play("site", "-e", "verify_timeout=300 kube_host_swap=off")
-        return lacks(chosen["kube_cni_flannel_backend"], "wireguard") or problem_of(run)
-
-    def capture(self) -> str:
-        self.site.on(WORKER, "systemd-run", "--collect", "--unit=capture", "python3", "-c", CAPTURE)
-        run = self.play("verify", "-e", "verify_timeout=300")
-        seen = self.site.on(WORKER, "sh", "-c", "systemctl stop capture; sort -u /run/readable").split()
-        outside_pods = [name for name in seen if not name.startswith(("veth", "cni0"))]
-        return problem_of(run) or ("" if outside_pods == ["flannel-wg"] else f"requests were readable on {seen}")
 
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
@@ -264,16 +240,19 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
         ("`init_add` adds a worker, which joins only once VXLAN passes", campaign.add_worker),
         ("a stranger reaches only SSH, the API, a NodePort and a host port", partial(unless_reaches, site)),
         ("without the filter it reaches everything, `status` warns, and `site` restores it", campaign.without_filter),
+        ("the API servers verify the kubelets", partial(cloud_kubelets.kubelets_are_verified, site)),
+        (
+            "the timer approves a kubelet's new certificate, but not one for another machine's address",
+            partial(cloud_kubelets.timer_approves_only_known_addresses, site),
+        ),
         ("the filter survives nftables.service and a flush", campaign.flushed),
         ("a worker that was off during a replacement is named, and `site` updates its filter", campaign.replace),
         ("the ports stay closed after `reboot`", campaign.reboot),
         ("the ports stay closed after `upgrade`", campaign.upgrade),
         ("`reset` removes the filter", campaign.reset),
         ("`init` adds a VIP to the local proxies", campaign.with_vip),
-        ("on public addresses, `init` chooses WireGuard, and `site` passes", campaign.install_vms),
-        ("a capture shows the pods' requests inside the tunnel, but not on the network", campaign.capture),
     ]
-    return numbered_steps.run(site, {1: steps}, only)
+    return numbered_steps.run(site, {1: steps, 20: cloud_vms.steps(campaign)}, only)
 
 
 def section(data: report_rows.Run) -> list[str]:

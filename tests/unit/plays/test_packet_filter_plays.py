@@ -10,7 +10,7 @@ from pathlib import Path
 from tests.unit.filtered_world import add_filtered, filtered
 from tests.unit.plays.rehearsal import Rehearsal, serving
 from tests.unit.plays.test_move_plays import NEW, readdressed
-from tests.unit.preflight_world import ADDRESSES, PLANES, WORKERS
+from tests.unit.preflight_world import ADDRESSES, PLANES, WORKERS, existing
 
 DOWN = {"failed": True, "unreachable": True, "msg": "no route to host"}
 
@@ -43,6 +43,7 @@ def test_a_worker_joins_after_the_update_although_another_is_down(tmp_path: Path
 def test_no_member_joins_while_another_would_drop_its_traffic(tmp_path: Path) -> None:
     plays = growing(tmp_path, "cp4", "control_plane")
     plays.answers["packet_filter"]["cp3"] = DOWN
+    add_filtered(plays.world, "cp5", "control_plane", "10.0.0.8")
     assert plays.play("add_nodes", "-e", "nodes=cp4") != 0
     assert "its etcd member would drop the traffic" in " ".join(plays.output.split()), plays.output
     assert plays.calls[-1].module == "packet_filter"
@@ -61,7 +62,7 @@ def test_a_removed_worker_is_forgotten_last(tmp_path: Path) -> None:
 
 def test_both_addresses_are_admitted_before_a_move(tmp_path: Path) -> None:
     plays = readdressed(tmp_path)
-    for name, node in filtered(serving(tmp_path / "before").world).nodes.items():
+    for name, node in filtered(existing()).nodes.items():
         plays.world.nodes[name]["packet_filter"] = node.get("packet_filter")
     plays.answers["move_pods"] = {"*": {"failed": True, "msg": "not ready"}}
     with_filters(plays).play("move_node", "-e", "nodes=cp1")

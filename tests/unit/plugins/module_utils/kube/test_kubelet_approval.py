@@ -152,7 +152,7 @@ def test_an_api_that_is_down_only_postpones_the_approval(error: Exception, faile
 
 
 def test_the_timer_follows_the_kubelets_configuration() -> None:
-    assert timer_kubelets.requests_certificates("rotateCertificates: true\nserverTLSBootstrap: true\nx: 1\n")
+    assert timer_kubelets.requests_certificates("rotateCertificates: true\nserverTLSBootstrap:  true # note\nx: 1\n")
     assert not any(map(timer_kubelets.requests_certificates, (None, "", "serverTLSBootstrap: false\n")))
 
 
