@@ -67,7 +67,7 @@ def rejection(subject: str, obj: Mapping[str, Any], error: ApiError) -> KubeadmE
                 Shell(f"{kubectl('delete', ObjectRef.of(obj))}", CONTROLLER),
                 "), then run ",
                 Playbook("site"),
-                " again",
+                " again, which recreates it",
             ),
         )
     invalid = not error.next_step or _SCHEMA.search(error.found)

@@ -168,7 +168,7 @@ def _unread_step(name: str) -> NextStep:
     return NextStep(
         Manual("Make sure that Ansible can log in as root", name),
         OR,
-        ". If the machine is lost, run ",
+        ". If the machine is lost, delete its Node, which cannot be undone: ",
         Shell(f"kubectl delete node {name}", CONTROLLER),
         "; ",
         leave_out(name, join="replace_node"),

@@ -77,7 +77,7 @@ def stopped_kubelet(
                         Shell("kubectl -n kube-system get pods", CONTROLLER),
                         ")",
                         OR,
-                        ", or delete the Node (",
+                        ", or delete the Node, which its kubelet registers again without your own labels (",
                         Shell(f"kubectl delete node {name}", CONTROLLER),
                         ")",
                     ),

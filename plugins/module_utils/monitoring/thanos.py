@@ -88,7 +88,7 @@ def choose_compactor(has_compactor: Mapping[str, bool | None], former: Collectio
                 Shell("systemctl disable --now quorum-kubeadm-thanos-{compact,sidecar,store,query}"),
                 ". Then run ",
                 Playbook("monitoring"),
-                " again",
+                " again. To undo that, make the machine a monitor again",
             ),
         )
     return CompactorChoice(min(has_compactor))
