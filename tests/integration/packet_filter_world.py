@@ -34,6 +34,8 @@ TARGETS = {
     "pod by udp": ("udp", POD, 53),
     "service": ("tcp", SERVICE, 80),
 }
+# A pod on another node, while the tunnel is gone.
+LEAK = {"leak": ("udp", FORGED, 9)}
 NAT = f"""table ip services {{ chain prerouting {{ type nat hook prerouting priority -100;
 tcp dport 30080 dnat to {POD}:80; ip daddr {SERVICE} dnat to {POD}; }}; }}"""
 # Logs every packet or connection that arrives at one of its ports, which are "tcp/80" and the like.
@@ -75,17 +77,18 @@ def pod_network() -> None:
         f"-n neighbour addr add {STRANGER}/24 dev far",
         f"-n neighbour addr add {FORGED}/32 dev far",
         f"-n neighbour route add default via {OWN}",
+        f"route add default via {NEIGHBOUR}",
     ):
         must("ip", *command.split())
     must("sysctl", "-w", "net.ipv4.ip_forward=1", "net.ipv4.conf.all.rp_filter=0", "net.ipv4.conf.eth0.rp_filter=0")
     must("nft", NAT)
 
 
-def reached(source: str, namespace: str = "neighbour") -> list[str]:
+def reached(source: str, namespace: str = "neighbour", targets: dict[str, Any] = TARGETS) -> list[str]:
     write("/run/arrived")
-    must("ip", "netns", "exec", namespace, sys.executable, "-c", CLIENT, source, json.dumps(TARGETS))
+    must("ip", "netns", "exec", namespace, sys.executable, "-c", CLIENT, source, json.dumps(targets))
     arrived = Path("/run/arrived").read_text().splitlines()
-    return [name for name in TARGETS if name in arrived]
+    return [name for name in targets if name in arrived]
 
 
 def facts() -> Any:
@@ -99,10 +102,12 @@ def exercise() -> dict[str, Any]:
     config = PacketFilter({"w1": [OWN], "w2": [NEIGHBOUR], **many}, [2380, 10250], [8472], [], networks[:1], networks)
     present = {"state": "present", "config": config.as_json()}
     told: dict[str, Any] = {"before": must("nft", "list", "ruleset"), "open": reached(STRANGER)}
+    told["leaks"] = [reached(POD, "pod", LEAK)]
     told["untouched"] = run_module("packet_filter", {"state": "updated", "admit": {"w3": [STRANGER]}})
     told["check"], told["install"] = (run_module("packet_filter", present, check=check) for check in (True, False))
     told |= {"stranger": reached(STRANGER), "machine": reached(NEIGHBOUR), "forged": reached(FORGED)}
     told |= {"pod": reached(POD, "pod"), "again": run_module("packet_filter", present), "facts": facts()}
+    told["leaks"].append(reached(POD, "pod", LEAK))
     told["firewall"] = detect.find_firewalls(Host()).tables
     run_module("packet_filter", {"state": "updated", "admit": {"w3": [STRANGER]}, "forget": ["w2"]})
     told |= {"admitted": reached(STRANGER), "forgotten": reached(NEIGHBOUR)}
@@ -123,6 +128,7 @@ def main() -> None:
     commands = [
         [sys.executable, "-c", SERVER, *node],
         ["ip", "netns", "exec", "pod", sys.executable, "-c", SERVER, "tcp/80", "udp/53"],
+        ["ip", "netns", "exec", "neighbour", sys.executable, "-c", SERVER, "udp/9"],
     ]
     servers = [subprocess.Popen(command, stdout=subprocess.PIPE) for command in commands]
     try:

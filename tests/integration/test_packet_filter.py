@@ -18,7 +18,8 @@ def test_only_the_cluster_reaches_its_ports_and_networks() -> None:
     found = json.loads(run_isolated("tests.integration.packet_filter_world").stdout)
     assert found["open"] == found["machine"] == found["admitted"] == list(TARGETS)
     assert found["stranger"] == found["forgotten"] == PUBLISHED
-    assert found["forged"] == []
+    assert set(found["forged"]) <= set(PUBLISHED)
+    assert found["leaks"] == [["leak"], []]
     assert {"kubelet", "api"} <= set(found["pod"])
     assert found["check"]["steps"] == found["install"]["steps"]
     assert [found[run]["changed"] for run in ("untouched", "install", "again", "repair")] == [False, True, False, True]

@@ -90,7 +90,8 @@ def _refusal(addon: RenderedAddon, objects: Sequence[ForeignObject]) -> RefusedE
 def _warning(name: str, owner: ForeignOwner, objects: Sequence[ForeignObject]) -> str:
     command = owner.forget_command(name, [obj.current for obj in objects])
     warning = f"{name} takes over objects that {owner.title} may still manage. {owner.caution}"
-    return f"{warning}. To end this warning without deleting them: {command}" if command else warning
+    caveat = ", which cannot be undone" if owner.delete_record else ""
+    return f"{warning}. To end this warning without deleting them{caveat}: {command}" if command else warning
 
 
 class Takeovers:

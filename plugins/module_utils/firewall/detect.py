@@ -22,7 +22,7 @@ UNITS = ("firewalld", "nftables", f"{PACKET_FILTER_UNIT}.timer")
 # Tables owned by firewalld, Kubernetes, flannel and the collection, and the iptables tables that do not filter.
 _IGNORED = re.compile(
     r"(inet|ip6?) (firewalld|kube-proxy|flannel-ipv[46]|quorum-kubeadm-(alertmanager|thanos|filter)"
-    r"|nat|mangle|raw|security)"
+    r"|kube-network-policies|nat|mangle|raw|security)"
 )
 # Matches iptables filtering that does not come from Kubernetes or the pod network.
 _FILTERS = re.compile(r"^(:INPUT DROP|-A (INPUT|FORWARD) (?!.*-j (KUBE|FLANNEL|CNI)-))", re.MULTILINE)

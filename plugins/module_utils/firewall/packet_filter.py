@@ -77,6 +77,14 @@ def _to_ports(protocol: str, ports: Sequence[int]) -> list[str]:
     return [f"{protocol} dport {{ {', '.join(str(int(port)) for port in ports)} }} jump strangers"] if ports else []
 
 
+def _from_pods(config: PacketFilter) -> Iterator[str]:
+    """Unlike a source address, an interface cannot be forged. Only flannel's are known."""
+    if config.closed:
+        yield from (f'iifname "{name}" accept' for name in POD_INTERFACES)
+    if config.is_routed or not config.closed:
+        yield from _matching("saddr", config.pods, "accept")
+
+
 def render(config: PacketFilter) -> str:
     text, machines = config.as_json(), [address for own in config.machines.values() for address in own]
     chains = {
@@ -88,8 +96,8 @@ def render(config: PacketFilter) -> str:
         ],
         "input": [
             "type filter hook input priority -10",
-            # A forged source address cannot complete a TCP handshake, but it would get a packet into a tunnel.
-            *_matching("saddr", config.pods, "meta l4proto tcp accept"),
+            # Pods may scrape the kubelet, but have no reason to send to a tunnel's port.
+            *(f"meta l4proto tcp {rule}" for rule in _from_pods(config)),
             *_to_ports("tcp", config.tcp),
             *_to_ports("udp", config.udp),
         ],
@@ -98,11 +106,22 @@ def render(config: PacketFilter) -> str:
         chains["prerouting"] = [
             # Before DNAT, so NodePorts, host ports and load balancers still have the address that the client used.
             "type filter hook prerouting priority -150",
-            *(f'iifname "{name}" accept' for name in POD_INTERFACES),
-            *_matching("saddr", config.pods if config.is_routed else (), "accept"),
+            *_from_pods(config),
             # An adopted cluster's networks may overlap that of the machines.
             *_matching("daddr", machines, "accept"),
             *_matching("daddr", config.closed, "jump strangers"),
+        ]
+    if config.closed and not config.is_routed:
+        # flannel deletes its WireGuard device when it stops. The default route would then get the pods' traffic.
+        between_pods = (
+            f"{protocol} saddr {{ {pods} }} {protocol} daddr {{ {pods} }} counter drop"
+            for family, protocol in PROTOCOLS.items()
+            if (pods := _in_family(config.pods, family))
+        )
+        chains["forward"] = [
+            "type filter hook forward priority -10",
+            *(f'oifname "{name}" accept' for name in POD_INTERFACES),
+            *between_pods,
         ]
     table = f"table {PACKET_FILTER_TABLE}"
     # Declaring the table first lets one transaction replace it, whether or not it exists.

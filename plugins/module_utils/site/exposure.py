@@ -26,7 +26,10 @@ ENCRYPTED = (pt.WIREGUARD, pt.CILIUM_WIREGUARD, pt.IPSEC)
 CLEAR_TUNNELS = (pt.VXLAN, pt.CILIUM_POOL, pt.GENEVE, pt.CALICO_VXLAN)
 ETCD_PORTS = (("etcd", "tcp", 2379), ("etcd's peer port", "tcp", 2380))
 _CLOSE_PORTS = NextStep(SetVariable("kube_host_packet_filter", value=True), " and run ", Playbook("site"))
-_ENCRYPT = Manual("Encrypt the pod network as docs/security.md describes")
+_WIREGUARD = NextStep(
+    SetVariable("kube_cni_flannel_backend", "wireguard"), ". A running cluster then needs ", Playbook("upgrade_cni")
+)
+_ENCRYPT = NextStep(Manual("Turn on the pod network's encryption"))
 
 
 @dataclass(frozen=True)
@@ -34,6 +37,7 @@ class Exposure:
     # The ports that strangers can reach.
     ports: tuple[str, ...]
     is_unencrypted: bool
+    can_use_wireguard: bool
 
     @property
     def found(self) -> str:
@@ -43,9 +47,13 @@ class Exposure:
 
     @property
     def step(self) -> NextStep:
-        steps = [*([NextStep(_ENCRYPT)] if self.is_unencrypted else []), *([_CLOSE_PORTS] if self.ports else [])]
+        steps = [_CLOSE_PORTS] if self.ports else []
+        if self.is_unencrypted:
+            steps.append(_WIREGUARD if self.can_use_wireguard else _ENCRYPT)
         private = SetVariable("kube_node_network", "private")
-        return NextStep(join_steps(". ", steps), OR, ". If your provider's network protects the machines, ", private)
+        return NextStep(
+            join_steps(". Then ", steps), OR, ". If your provider's network protects the machines, ", private
+        )
 
 
 def is_public(address: str, node_network: str = AUTO) -> bool:
@@ -91,4 +99,6 @@ def find_exposure(
     features = set(settings.features)
     is_clear = bool(settings.routed or features.intersection(CLEAR_TUNNELS)) and features.isdisjoint(ENCRYPTED)
     is_unencrypted = is_node and is_clear and any(entry.address == address for entry in public)
-    return Exposure(tuple(dict.fromkeys(reachable)), is_unencrypted) if reachable or is_unencrypted else None
+    is_flannel_vxlan = pt.VXLAN in features and pt.CILIUM not in features
+    found = Exposure(tuple(dict.fromkeys(reachable)), is_unencrypted, is_flannel_vxlan)
+    return found if reachable or is_unencrypted else None

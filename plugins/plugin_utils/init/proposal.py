@@ -204,7 +204,8 @@ def _permanent_choices(proposal: Proposal, directory: str) -> None:
         "It names kubectl's context, and confirms a reset, so give each cluster its own. It cannot be changed later."
     )
     proposal.choose("kube_cluster_name", "kubernetes" if name in ("", "cluster", "inventory") else name, reason)
-    proposal.choose("kube_cni", "flannel", "It enforces no NetworkPolicy, and can later be migrated only to Cilium.")
+    reason = "For NetworkPolicies, add kube-network-policies to kube_addons. It can later be migrated only to Cilium."
+    proposal.choose("kube_cni", "flannel", reason)
     nodes = [proposal.variables(host) for host in (*proposal.members(PLANES), *proposal.members(WORKERS))]
     networks_by_address = {first(own["kube_node_ip"]): own.get("kube_node_network", AUTO) for own in nodes}
     is_exposed = any(is_address(address) and is_public(address, kind) for address, kind in networks_by_address.items())
