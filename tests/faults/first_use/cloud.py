@@ -232,7 +232,7 @@ class CloudCampaign:
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     campaign = CloudCampaign(site)
-    steps = [
+    steps: numbered_steps.Steps = [
         ("behind NAT, `init` finds the network in which the machines reach each other", campaign.init_behind_nat),
         ("`site` names three filtered ports, and changes nothing", campaign.refused),
         ("`site` passes although ICMP is filtered, and kubectl works through the NAT", campaign.install),

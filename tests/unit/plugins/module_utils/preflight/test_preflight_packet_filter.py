@@ -39,7 +39,7 @@ def test_each_role_closes_its_own_ports_and_a_second_run_changes_nothing() -> No
 
 
 @pytest.mark.parametrize("broken", [{"loaded": False}, {"enabled": False}, {"config": "{"}, {"config": "[1]"}])
-def test_a_broken_filter_is_reported_and_reinstalled(broken) -> None:
+def test_a_broken_filter_is_reported_and_reinstalled(broken: dict[str, object]) -> None:
     world = filtered(existing())
     world.nodes["w1"]["packet_filter"] |= broken
     assert states(world) == {"w1": "present"}
