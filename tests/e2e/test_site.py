@@ -125,7 +125,7 @@ def test_a_worker_joins_through_one_control_plane_and_the_others_only_admit_it(
 ) -> None:
     run, _watch = joined
     assert run.status == 0, run.end()
-    assert [run.calls()[name] for name in ("cp1", "cp2")] == [1, 1], run.calls()
+    assert [run.changed().get(name) for name in ("cp1", "cp2")] == [1, 1], run.changed()
     assert_within(run, BUDGET)
     after = site.cluster.processes()
     assert {name: after[name] for name in PLANES} == {name: processes_before_the_join[name] for name in PLANES}

@@ -38,6 +38,8 @@ class FilterPlan:
     # Hosts that are being removed. It does not matter if they are down.
     leaving: tuple[str, ...] = ()
     findings: tuple[Finding, ...] = ()
+    # The hosts whose filter is in force already.
+    active: Collection[str] = ()
 
     def as_dict(self) -> dict[str, Any]:
         return {"changes": dict(self.changes), "required": list(self.required), "leaving": list(self.leaving)}
@@ -45,10 +47,12 @@ class FilterPlan:
     def describe(self) -> list[str]:
         texts = {
             PRESENT: "drop outside traffic to etcd, the kubelet and the pod network on {}",
-            UPDATED: "admit the new addresses on {}",
+            UPDATED: "update it on {}",
             ABSENT: "remove it from {}",
         }
-        hosts = {state: [name for name, one in self.changes.items() if one["state"] == state] for state in texts}
+        hosts: dict[str, list[str]] = {state: [] for state in texts}
+        for name, change in sorted(self.changes.items()):
+            hosts[UPDATED if change["state"] == PRESENT and name in self.active else change["state"]].append(name)
         parts = [texts[state].format(host_list(names)) for state, names in hosts.items() if names]
         return [f"Packet filter: {'; '.join(parts)}. Nothing restarts, and open connections stay."] if parts else []
 
@@ -172,4 +176,5 @@ def plan_filters(context: PreflightContext, groups: Mapping[str, Collection[str]
     changes |= {name: {"state": UPDATED, "admit": admitted} for name in others}
     required = _required(context, joining | (arriving if known else set()))
     findings = tuple(_findings(context, known.keys() - listed - hosts.keys(), arriving, others))
-    return FilterPlan(changes, required, tuple(name for name in others if name not in hosts), findings)
+    active = {name for name, node in context.nodes.items() if node.packet_filter.is_loaded}
+    return FilterPlan(changes, required, tuple(name for name in others if name not in hosts), findings, active)

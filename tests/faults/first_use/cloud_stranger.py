@@ -52,7 +52,7 @@ def published_pod(site: Site) -> Iterator[dict[str, tuple[str, int]]]:
     try:
         site.kubectl("wait", "--for=condition=Ready", "pod/web", "--timeout=120s")
         addresses = site.kubectl("get", "pod/web", "service/web", "-o", "jsonpath={..podIP} {..clusterIP}").split()
-        site.on(NODE, "curl", "-sf", "-m2", "--retry=20", "--retry-all-errors", "--retry-delay=1", addresses[1])
+        site.on(NODE, "curl", "-sf", "-m2", "--retry", "5", "--retry-all-errors", addresses[1])
         yield {"pod": (addresses[0], 80), "service": (addresses[1], 80)}
     finally:
         site.kubectl("delete", "pod/web", "service/web", "--now")

@@ -77,6 +77,7 @@ def test_a_run_that_reads_few_hosts_updates_all_and_forgets_nothing() -> None:
         key: {"w3": ["10.0.0.43"]} for key in ("cp2", "w1")
     }
     assert "192.0.2.7" in plan.changes["w3"]["config"]
+    assert "pod network on w3; update it on cp1" in plan.describe()[0]
 
 
 def test_a_limited_run_may_rejoin_a_machine_that_is_still_admitted() -> None:
