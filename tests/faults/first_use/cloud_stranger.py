@@ -67,11 +67,14 @@ def reached(site: Site) -> set[str]:
         targets = {str(port): (node, port) for port in (*ports, HOST_PORT, NODE_PORT)} | inside
         for address, _port in inside.values():
             site.on(STRANGER, "ip", "route", "replace", address, "via", node)
+        # The host masquerades these packets on its bridge, and the nodes behind the NAT do not otherwise reply to it.
+        site.on(NODE, "ip", "rule", "add", "priority", "100", "from", inside["pod"][0], "lookup", "main")
         site.on(NODE, "sh", "-c", "rm -rf /run/stranger; mkdir /run/stranger")
         site.on(NODE, "systemd-run", "--collect", "--unit=stranger", "python3", "-c", CAPTURE)
         site.on(NODE, "timeout", "30", "sh", "-c", "until rm /run/stranger/ready 2>/dev/null; do sleep 0.2; done")
         connected = site.on(STRANGER, "python3", "-c", CLIENT, node, json.dumps(targets))
         captured = site.on(NODE, "sh", "-c", "sleep 1; systemctl stop stranger 2>/dev/null; ls /run/stranger")
+        site.on(NODE, "ip", "rule", "delete", "priority", "100")
     return {*connected.split(), *captured.split()}
 
 
