@@ -94,15 +94,17 @@ class CloudCampaign:
         quick_start.write_overrides(site.inventory, quick_start.lab_variables())
         return text
 
+    def put_behind_nat(self, name: str) -> None:
+        private = self.settings.node(name).address
+        prefix, _dot, number = private.rpartition(".")
+        self.site.on(GATEWAY, "sh", "-c", NAT.format(public=self.public(name), private=private))
+        self.site.on(name, "sh", "-c", BEHIND_NAT.format(controller=f"{prefix}.1", number=number))
+
     def init_behind_nat(self) -> str:
         self.recreate(MACHINES)
         self.site.version = RELINKED
-        for number, name in enumerate((*PLANES, WORKER), 1):
-            private = self.settings.node(name).address
-            self.site.on(GATEWAY, "sh", "-c", NAT.format(public=self.public(name), private=private))
-            self.site.on(
-                name, "sh", "-c", BEHIND_NAT.format(controller=f"{private.rpartition('.')[0]}.1", number=number)
-            )
+        for name in (*PLANES, WORKER):
+            self.put_behind_nat(name)
         text = self.init(addresses=[self.public(name) for name in PLANES])
         return lacks(text, "because the machines reach each other there", "selects another: 192.168.77.0/24")
 
@@ -183,7 +185,8 @@ class CloudCampaign:
     def replace(self) -> str:
         """The worker is off, so it misses the new address."""
         nodes.up(self.settings, [NEW_PLANE])
-        address = self.settings.node(NEW_PLANE).address
+        self.put_behind_nat(NEW_PLANE)
+        address = self.public(NEW_PLANE)
         if problem := self.play("init", "-e", f"init_add={address} init_control_planes={address}").problem():
             return problem
         faults.kill(self.settings, [WORKER])
