@@ -192,6 +192,8 @@ class CloudCampaign:
         faults.kill(self.settings, [WORKER])
         run = self.play("replace_node", "-e", f"nodes=cp3 replacement={NEW_PLANE}")
         faults.start(self.settings, [WORKER])
+        if problem := problem_of(run):
+            return problem
         hosts = self.site.inventory / "hosts.yml"
         content = yaml.safe_load(hosts.read_text("utf-8"))
         for group in (content["all"], *content["all"]["children"].values()):
@@ -199,8 +201,7 @@ class CloudCampaign:
         hosts.write_text(yaml.safe_dump(content, sort_keys=False), "utf-8")
         admitted = self.site.on(NODE, "nft", "list", "table", "inet", "quorum-kubeadm-filter")
         return (
-            problem_of(run)
-            or lacks(run.text, "could not update its packet filter")
+            lacks(run.text, "could not update its packet filter")
             or ("cp3 is still admitted" if self.settings.node("cp3").address in admitted else "")
             or lacks(self.play("status", "-e", "output=json").text, f"drops the traffic of {NEW_PLANE}")
             or problem_of(self.play("site"))
