@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 import yaml
@@ -16,7 +16,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses im
     parse_address,
     split,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Manual, NextStep, SetVariable
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import warning
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
+    Manual,
+    NextStep,
+    Playbook,
+    SetVariable,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import PLANES, WORKERS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init import networks
@@ -26,6 +32,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.machines impor
     select_machines,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal import (
+    CERT_SANS,
     GIVEN,
     Proposal,
     choose_client_addresses,
@@ -35,7 +42,29 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal impor
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.text import yaml_lines
 
+CLIENT_ADDRESS = "kube_node_client_address"
 REASON = "It is in the network of the other nodes."
+
+
+def _client_addresses(proposal: Proposal, cert_sans: Collection[str]) -> None:
+    """A joining node gets the names of the running cluster. add_nodes refuses a client address that is not among them."""
+    choose_client_addresses(proposal)
+    for host, values in proposal.values.items():
+        chosen = values.get(CLIENT_ADDRESS)
+        if chosen and chosen.reason != GIVEN and chosen.value not in cert_sans:
+            del values[CLIENT_ADDRESS]
+            found = f"kubectl cannot use it at {chosen.value} yet, because the API servers' certificates lack that name"
+            step = NextStep(
+                "After the join, ",
+                SetVariable(CERT_SANS).saying(f"add it to {CERT_SANS}"),
+                " and run ",
+                Playbook("renew_certificates"),
+                ". Then ",
+                SetVariable(CLIENT_ADDRESS, chosen.value, host),
+                " and run ",
+                Playbook("site"),
+            )
+            proposal.findings.append(warning(host, "client-address", found, step))
 
 
 def propose_additions(
@@ -44,8 +73,10 @@ def propose_additions(
     node_ips: Sequence[Any],
     wanted: Network | None = None,
     control_planes: Sequence[str] = (),
+    *,
+    cert_sans: Collection[str] = (),
 ) -> Proposal:
-    """groups: those of the inventory. node_ips: the kube_node_ip of each of its control planes."""
+    """groups and cert_sans: those of the inventory. node_ips: the kube_node_ip of each of its control planes."""
     addresses = [own for own in map(split, node_ips) if own and all(map(is_address, own))]
     if not addresses:
         step = NextStep(SetVariable("kube_node_ip"), " for the control planes")
@@ -68,7 +99,7 @@ def propose_additions(
         else:
             own = networks.join_network(machine, [primary for primary, *_second in addresses])
         use_address(proposal, host, own, REASON, families)
-    choose_client_addresses(proposal)
+    _client_addresses(proposal, cert_sans)
     choose_host_settings(proposal, families)
     return proposal
 

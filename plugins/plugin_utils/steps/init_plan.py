@@ -61,7 +61,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.machines impor
     groups_meant,
     listed_twice,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal import Proposal, propose
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal import CERT_SANS, Proposal, propose
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.review import refuses_inventory, review
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import read_extra_variables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.port_results import lost_probes
@@ -197,7 +197,8 @@ class Step(PlanAction):
         groups, hostvars, effects = task_vars["groups"], task_vars["hostvars"], not self._task.check_mode
         owners = {address_of(host, hostvars[host]): str(host) for host in every_machine(groups)}
         node_ips = [given_address(host, hostvars[host]) for host in groups[PLANES]]
-        proposal = extension.propose_additions(machines, groups, node_ips, wanted, planes)
+        cert_sans = as_names(hostvars[groups[PLANES][0]].get(CERT_SANS))
+        proposal = extension.propose_additions(machines, groups, node_ips, wanted, planes, cert_sans=cert_sans)
         extra = read_extra_variables(self._loader).typed
         hosts = {}
         for host, machine in proposal.machines.items():

@@ -114,6 +114,15 @@ def test_machines_behind_one_address_are_not_merged() -> None:
         require_distinct(["127.0.0.1:2222", "127.0.0.1:2200"])
 
 
+@pytest.mark.parametrize("cert_sans", [[], ["192.0.2.24"]])
+def test_an_added_control_plane_gets_only_a_client_address_that_the_cluster_has(cert_sans: list[str]) -> None:
+    added, groups = [machine(24, typed="192.0.2.24")], {"all": ["cp1"], PLANES: ["cp1"]}
+    proposal = extension.propose_additions(added, groups, ["10.0.0.21"], None, ["192.0.2.24"], cert_sans=cert_sans)
+    (host,) = proposal.machines
+    assert ("kube_node_client_address" in proposal.variables(host)) == bool(cert_sans)
+    assert [finding.check for finding in proposal.findings] == ([] if cert_sans else ["client-address"])
+
+
 def test_the_directory_names_the_cluster() -> None:
     names = [propose(three(), directory=path).cluster["kube_cluster_name"] for path in ("cluster", "sites/Prod_EU/")]
     assert names == ["kubernetes", "prod-eu"]
