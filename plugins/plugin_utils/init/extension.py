@@ -47,7 +47,7 @@ REASON = "It is in the network of the other nodes."
 
 
 def _client_addresses(proposal: Proposal, cert_sans: Collection[str]) -> None:
-    """A joining node gets the names of the running cluster. add_nodes refuses a client address that is not among them."""
+    """A joining node gets the running cluster's names, and add_nodes refuses any other client address."""
     choose_client_addresses(proposal)
     for host, values in proposal.values.items():
         chosen = values.get(CLIENT_ADDRESS)

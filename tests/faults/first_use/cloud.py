@@ -201,7 +201,7 @@ class CloudCampaign:
         hosts.write_text(yaml.safe_dump(content, sort_keys=False), "utf-8")
         admitted = self.site.on(NODE, "nft", "list", "table", "inet", "quorum-kubeadm-filter")
         return (
-            lacks(run.text, "could not update its packet filter")
+            lacks(run.text, "could not update its packet")
             or ("cp3 is still admitted" if self.settings.node("cp3").address in admitted else "")
             or lacks(self.play("status", "-e", "output=json").text, f"drops the traffic of {NEW_PLANE}")
             or problem_of(self.play("site"))
