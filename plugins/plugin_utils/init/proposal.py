@@ -204,7 +204,7 @@ def _permanent_choices(proposal: Proposal, directory: str) -> None:
         "It names kubectl's context, and confirms a reset, so give each cluster its own. It cannot be changed later."
     )
     proposal.choose("kube_cluster_name", "kubernetes" if name in ("", "cluster", "inventory") else name, reason)
-    reason = "For NetworkPolicies, add kube-network-policies to kube_addons. It can later be migrated only to Cilium."
+    reason = "NetworkPolicies need an add-on. It can later be migrated only to Cilium."
     proposal.choose("kube_cni", "flannel", reason)
     nodes = [proposal.variables(host) for host in (*proposal.members(PLANES), *proposal.members(WORKERS))]
     networks_by_address = {first(own["kube_node_ip"]): own.get("kube_node_network", AUTO) for own in nodes}
@@ -236,10 +236,7 @@ def _node_security(proposal: Proposal) -> None:
     if boolean(proposal.cluster["kube_certificates_renewal_timer"], strict=False):
         reason = "The API servers verify the kubelets. The renewal timer approves their certificates."
         proposal.choose("kube_kubelet_serving_certificates", True, reason)
-    reason = (
-        "Only the cluster's machines reach etcd, the kubelets and the pod network. "
-        "SSH, the API, NodePorts and host ports stay open."
-    )
+    reason = "Strangers cannot reach etcd, the kubelets or the pod network."
     proposal.choose("kube_host_packet_filter", True, reason)
 
 

@@ -81,7 +81,7 @@ def names(host: Host) -> list[str]:
 
 def follow_next_steps(host: Host) -> None:
     for copy in subject.read_second_manifests(host):
-        command = copy.next_step().rpartition(": ")[2]
+        command = str(copy.next_step().alternatives[0][0])
         subprocess.run(["sh", "-c", command.replace("/etc/", host.real("/etc/"))], check=True)
 
 
