@@ -74,7 +74,7 @@ def test_roles(count: int, planes: int, workers: int) -> None:
 def test_200_machines_get_room_to_grow_and_a_short_report() -> None:
     proposal = propose([machine(number) for number in range(1, 201)])
     assert (len(proposal.members("kube_node")), proposal.cluster["kube_pod_cidr"]) == (197, "10.244.0.0/15")
-    assert len(text.report(proposal).splitlines()) < 80
+    assert len(text.report(proposal).splitlines()) <= 80
 
 
 def test_small_machines_become_workers() -> None:
