@@ -18,9 +18,8 @@ from dataclasses import asdict, dataclass
 from typing import Any
 
 from ..common.findings import FATAL, WARNING, Finding
-from ..common.next_steps import THIS_HOST, NextStep, Shell
+from ..common.next_steps import OR, THIS_HOST, NextStep, Shell
 from ..common.paths import STATIC_PODS, STATIC_PODS_KEPT
-from ..common.reversible import with_rollback
 from ..common.unchecked import rows
 from .component_health import HEALTH_ENDPOINTS
 from .host import Host
@@ -64,14 +63,14 @@ class SecondManifest:
     def next_step(self, host: str = THIS_HOST) -> NextStep:
         path, original = shlex.quote(self.path), shlex.quote(self.original)
         move_out = Shell(f"mv --backup=numbered {path} {OUTSIDE}/", host)
-        move_back = Shell(f"mv {shlex.quote(f'{OUTSIDE}/{posixpath.basename(self.path)}')} {path}", host)
+        moved = shlex.quote(f"{OUTSIDE}/{posixpath.basename(self.path)}")
+        undo = (OR, " To undo that: ", Shell(f"mv {moved} {path}", host))
         if self.is_held:
-            return with_rollback(NextStep("Move it out of the directory, which stops the pod: ", move_out), move_back)
+            return NextStep("Move it out of the directory, which stops the pod: ", move_out, *undo)
         caution = "This restarts the pod, so change one machine at a time, while the others are healthy. "
         if self.is_needed:
             return NextStep(caution, "Rename the file: ", Shell(f"mv {path} {original}", host))
-        step = NextStep(caution, f"If {original} has the settings that you want, move the copy out: ", move_out)
-        return with_rollback(step, move_back)
+        return NextStep(caution, f"If {original} has the settings that you want, move the copy out: ", move_out, *undo)
 
     def finding(self, host: str) -> Finding:
         """For a run that replaces or stops kubeadm's static pods on the host. It does neither to other pods."""

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ..common.findings import FATAL, Finding
-from ..site.backup_encryption import check_destinations
+from ..site.backup_findings import check_destinations
 from ..site.facts import NodeInfo, parse_node_info
 from ..site.foreign import find_foreign, foreign_api
 from ..site.inputs import CONTROL_PLANE, ETCD, GROUPS, SiteInputs, parse_inputs

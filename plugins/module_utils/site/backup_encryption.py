@@ -10,22 +10,11 @@ import json
 from collections.abc import Mapping
 from typing import Any
 
-from ..common.findings import Finding, fatal, warning
 from ..common.input_types import as_bool, as_list
-from ..common.next_steps import OR, NextStep, SetVariable
 
 CONFIG_PATH = "/etc/quorum-kubeadm/etcd-backup.json"
-CHECK = "backups"
 ALLOW = "etcd_backup_allow_unencrypted_pki"
 VARIABLES = ("etcd_backup_destinations", "etcd_backup_recipient", "etcd_backup_pki_paths", ALLOW)
-EXPOSED = "the cluster's CA keys and the key that decrypts its Secrets, unencrypted"
-ENCRYPT_STEP = NextStep(
-    SetVariable("etcd_backup_recipient"),
-    " to encrypt them (docs/backups.md)",
-    OR,
-    ", or accept the risk with ",
-    SetVariable(ALLOW, True).saying(f"{ALLOW}: true"),
-)
 LOCATION = ("type", "host", "endpoint", "bucket", "path")
 
 
@@ -79,21 +68,3 @@ def configured(text: str | None) -> dict[str, Any] | None:
     except (ValueError, TypeError):
         return None
     return {"unencrypted": _unencrypted(raw.get("destinations"), raw.get("recipient"), raw.get("pki"))}
-
-
-def check_destinations(
-    by_host: Mapping[str, Mapping[str, str]], nodes: Mapping[str, Mapping[str, Any]], *, restores: bool = False
-) -> list[Finding]:
-    """Refuse a new destination, and warn about one that any host already sends unencrypted archives to.
-
-    by_host: the results of `wanted`. nodes: `node` of node_info by host. restores: the hosts that had the
-    configuration are lost, and a disaster recovery must not be refused for it.
-    """
-    existing = {place for node in nodes.values() for place in (node.get("backups") or {}).get("unencrypted", ())}
-    names = {place: name for destinations in by_host.values() for place, name in destinations.items()}
-    return [
-        warning("", CHECK, f"the backup destination {name} receives {EXPOSED}", ENCRYPT_STEP)
-        if restores or place in existing
-        else fatal("", CHECK, f"the backup destination {name} would receive {EXPOSED}", ENCRYPT_STEP)
-        for place, name in names.items()
-    ]

@@ -28,7 +28,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import kubelet
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.etcd_changes import check_etcd_changes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.machines import merge_etcd_status
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import backup_encryption
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site import backup_encryption, backup_findings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.etcd_actions import JOIN, KEEP
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.etcd_plan import STACKED
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
@@ -205,7 +205,7 @@ def backup_destinations(hosts: Sequence[str], context: StageContext) -> Iterator
         variables = context.hostvars[host]
         values = {name: plain(variables[name]) for name in backup_encryption.VARIABLES if name in variables}
         exposed[host] = backup_encryption.wanted(values)
-    yield from backup_encryption.check_destinations(exposed, {host: context.node(host) for host in hosts})
+    yield from backup_findings.check_destinations(exposed, {host: context.node(host) for host in hosts})
 
 
 def origin(hosts: Sequence[str], context: StageContext) -> Iterator[Finding]:

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import backup_encryption as subject
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site.backup_findings import check_destinations
 from tests.consistency.repo import ROOT
 
 NAS = {"name": "nas", "type": "directory", "path": "/mnt/nas/backups"}
@@ -21,7 +22,7 @@ RELEASED = (ROOT / "tests/released/records-1/host" / subject.CONFIG_PATH.lstrip(
 def levels(destinations: Any, on_host: str | None = None, *, restores: bool = False, **values: Any) -> list[str]:
     wanted = subject.wanted({"etcd_backup_destinations": destinations, **values})
     nodes = {"cp1": {"backups": subject.configured(on_host)}, "joining": {"backups": None}}
-    return [one.level for one in subject.check_destinations(dict.fromkeys(nodes, wanted), nodes, restores=restores)]
+    return [one.level for one in check_destinations(dict.fromkeys(nodes, wanted), nodes, restores=restores)]
 
 
 @pytest.mark.parametrize("destinations", [[NAS], [STORE], [{"name": "v", "type": "ssh"}], json.dumps([NAS])])
