@@ -21,7 +21,7 @@ from tests.unit.plugins.modules.support import run_module
 KEYS = {
     "hostname", "machine_id", "product_uuid", "boot_id", "container", "python", "time", "os", "cpu_count", "delivered",
     "memory_mib", "swap", "cgroup", "init", "disks", "addresses", "default_route", "macs", "listening", "packages",
-    "ipv6_route", "origin", "firewall", "backups", "component_files",
+    "ipv6_route", "origin", "firewall", "packet_filter", "backups", "component_files",
     "kernel", "units", "kubernetes", "arp", "vrrp", "receipts", "etcd", "upgrade",
     "cgroup_controllers", "cpu_level", "missing_commands", "running", "health", "etcd_sync_ms",
 }  # fmt: skip
