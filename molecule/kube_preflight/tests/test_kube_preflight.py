@@ -33,7 +33,8 @@ def test_one_report_has_the_findings_of_all_hosts() -> None:
 
 def test_nothing_was_changed(host: Host) -> None:
     assert host.file("/run/before-preflight").exists
-    found = host.check_output("find /etc /usr /opt /srv -xdev -newer /run/before-preflight")
+    # The lab mounts its cache at /srv/bundles, read-only. A test that runs in parallel may add a bundle to it.
+    found = host.check_output("find /etc /usr /opt /srv -xdev -newer /run/before-preflight ! -path /srv/bundles")
     assert found == "", "preflight must not write anything"
     for path in ("/etc/kubernetes", "/etc/sysctl.d/99-zz-quorum-kubeadm.conf", "/usr/bin/kubeadm", "/etc/containerd"):
         assert not host.file(path).exists
