@@ -77,8 +77,9 @@ def images(release: Release, built: dict[str, Path]) -> dict[str, list[Image]]:
     return {"node": node, "control-plane": control_plane}
 
 
-def make_bundle(cache: Path, release: Release) -> Path:
-    """Build or reuse a release's bundle, and point `<cache>/bundles/<version>` to it."""
+def make_bundle(cache: Path, release: Release, suffix: str = "") -> Path:
+    """Build or reuse a release's bundle, and point `<cache>/bundles/<version><suffix>` to it."""
+    label = release.kubernetes + suffix
     with ThreadPoolExecutor(max_workers=1) as pool:
         pending_base = pool.submit(base_layer, cache)
         built = build_components(cache, release)
@@ -97,8 +98,8 @@ def make_bundle(cache: Path, release: Release) -> Path:
         }
         (work / MANIFEST).write_text(json.dumps(manifest, indent=1) + "\n")
 
-    bundle = cached(cache, "bundles", release.kubernetes, key, make)
-    point(cache / "bundles" / release.kubernetes, bundle)
+    bundle = cached(cache, "bundles", label, key, make)
+    point(cache / "bundles" / label, bundle)
     return bundle
 
 

@@ -42,8 +42,19 @@ argument_specs:
         type: list
         elements: raw
         metavar: NAMES
-      kube_bundle_containerd_version:
+      kube_containerd_version:
         description: Version of containerd to bundle.
+        type: str
+        default_text: the one pinned for C(kube_version)
+        metavar: VERSION
+        aliases: [kube_bundle_containerd_version]
+      kube_runc_version:
+        description: Version of runc to bundle.
+        type: str
+        default_text: the one pinned for C(kube_version)
+        metavar: VERSION
+      kube_etcd_version:
+        description: Version of etcd to bundle.
         type: str
         default_text: the one pinned for C(kube_version)
         metavar: VERSION

@@ -47,6 +47,7 @@
           pki_archive: "{{ lookup('quorum.kubeadm.option', 'pki_archive') }}"
           first: &first "{{ lookup('quorum.kubeadm.option', 'restore_host', default=__cluster.control_planes[0]) }}"
           kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
+          etcd_version: "{{ kube_etcd_version }}"
           hosts: "{{ __cluster.etcd_hosts }}"
           control_planes: "{{ __cluster.control_planes }}"
           addresses: "{{ __cluster.addresses }}"

@@ -61,9 +61,13 @@
     kube_bundle_arch: "{{ __kube_preflight_node.node.release_arch }}"
     kube_bundle_os_family: "{{ __kube_preflight_node.node.os.family }}"
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Software | Copy the software
       ansible.builtin.import_tasks: tasks/upgrade/stage.yml
+
+    - name: Software | Check the version of etcd
+      ansible.builtin.import_tasks: tasks/software/check_etcd.yml
 
 - name: Software | Copy the release to the workers
   hosts: "{{ groups['kube_upgrade_worker'] | default([]) }}"

@@ -1,9 +1,8 @@
 ---
 short_description: Upgrade containerd and runc
 description: >-
-  Upgrades containerd and runc to the versions pinned for C(kube_version), one node at a time, with the same safety
-  checks as an upgrade. Skips nodes that are up to date. Kubernetes is not upgraded, so C(kube_version) must be the
-  running version.
+  Upgrades containerd and runc one node at a time, with the same safety checks as an upgrade. Skips nodes that are up
+  to date. Kubernetes is not upgraded, so C(kube_version) must be the running version.
 argument_specs:
   upgrade_containerd:
     short_description: Options of the upgrade_containerd playbook
@@ -17,10 +16,16 @@ argument_specs:
     option_sets: [roll, drain, drain_aliases, gates, daemon_sets, upgrade]
     unused_options: [restart_pods]
     options:
-      kube_bundle_containerd_version:
-        description: Version of containerd to install, as an intermediate step.
+      kube_containerd_version:
+        description: Version of containerd to install, even on nodes with a newer patch.
         type: str
-        default_text: the one pinned for C(kube_version)
+        default_text: from the inventory, or pinned
+        metavar: VERSION
+        aliases: [kube_bundle_containerd_version]
+      kube_runc_version:
+        description: Version of runc to install, even on nodes with a newer one.
+        type: str
+        default_text: from the inventory, or pinned
         metavar: VERSION
       nodes:
         description: Upgrade only these nodes, separated by commas. A name that starts with V(!) is excluded.

@@ -1,30 +1,31 @@
 ---
-# Upgrades containerd and runc to the versions pinned for kube_version, one node at a time, with the same safety checks as an
-# upgrade. Skips nodes that are up to date. Kubernetes is not upgraded, so kube_version must be the running version.
+# Upgrades containerd and runc one node at a time, with the same safety checks as an upgrade. Skips nodes that are up to date.
+# Kubernetes is not upgraded, so kube_version must be the running version.
 # Changes: The container runtime.
-#   --check                                    Print all findings and the plan
-#   -e kube_bundle_containerd_version=VERSION  Version of containerd to install, as an intermediate step (the one pinned for kube_version)
-#   -e nodes=cp1,w1                            Upgrade only these nodes, separated by commas (all)
-#   -e roll_until=HOST                         Stop after this node, and leave the rest unchanged
-#   -e roll_batch=N                            Number or percentage of workers to take out of service at a time (1)
-#   -e allow_downtime=true                     Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
-#   -e roll_pools=ingress,general              Inventory groups to process in this order, separated by commas
-#   -e roll_only=ingress                       Change only the machines in these inventory groups, separated by commas (all)
-#   -e roll_batches=MAPPING                    Batch size of each inventory group, as a mapping
-#   -e roll_before_tasks=FILE                  Task files to run on each machine before it is taken out of service, separated by commas
-#   -e roll_drained_tasks=FILE                 Task files to run on each machine while it is out of service, separated by commas
-#   -e roll_after_tasks=FILE                   Task files to run on each machine after it has returned to service, separated by commas
-#   -e drain_policy=POLICY                     What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
-#   -e drain_seconds=SECONDS                   Timeout for draining one node (300)
-#   -e drain_wait_seconds=SECONDS              Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
-#   -e drain_unmanaged=delete                  What to do with pods that no controller would recreate: fail or delete (fail)
-#   -e addon_gate_seconds=SECONDS              How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
-#   -e addon_gates_skip=rook-ceph              Ignore the gates of these add-ons, separated by commas
-#   -e daemon_set_seconds=SECONDS              How long a node's DaemonSet pods may take to become Ready again (600)
-#   -e upgrade_worker_stable_seconds=SECONDS   How long a worker must stay healthy before the next one starts (5)
-#   -e upgrade_allow_deprecated_apis=true      Continue even if clients still use APIs that the target version removes (false)
-#   -e upgrade_record_directory=DIR            Directory on the controller for the record of the run (.upgrades next to the inventory)
-#   -e upgrade_availability_file=FILE          JSON output of an availability prober, to include in the record
+#   --check                                   Print all findings and the plan
+#   -e kube_containerd_version=VERSION        Version of containerd to install, even on nodes with a newer patch (from the inventory, or pinned)
+#   -e kube_runc_version=VERSION              Version of runc to install, even on nodes with a newer one (from the inventory, or pinned)
+#   -e nodes=cp1,w1                           Upgrade only these nodes, separated by commas (all)
+#   -e roll_until=HOST                        Stop after this node, and leave the rest unchanged
+#   -e roll_batch=N                           Number or percentage of workers to take out of service at a time (1)
+#   -e allow_downtime=true                    Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e roll_pools=ingress,general             Inventory groups to process in this order, separated by commas
+#   -e roll_only=ingress                      Change only the machines in these inventory groups, separated by commas (all)
+#   -e roll_batches=MAPPING                   Batch size of each inventory group, as a mapping
+#   -e roll_before_tasks=FILE                 Task files to run on each machine before it is taken out of service, separated by commas
+#   -e roll_drained_tasks=FILE                Task files to run on each machine while it is out of service, separated by commas
+#   -e roll_after_tasks=FILE                  Task files to run on each machine after it has returned to service, separated by commas
+#   -e drain_policy=POLICY                    What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
+#   -e drain_seconds=SECONDS                  Timeout for draining one node (300)
+#   -e drain_wait_seconds=SECONDS             Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
+#   -e drain_unmanaged=delete                 What to do with pods that no controller would recreate: fail or delete (fail)
+#   -e addon_gate_seconds=SECONDS             How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
+#   -e addon_gates_skip=rook-ceph             Ignore the gates of these add-ons, separated by commas
+#   -e daemon_set_seconds=SECONDS             How long a node's DaemonSet pods may take to become Ready again (600)
+#   -e upgrade_worker_stable_seconds=SECONDS  How long a worker must stay healthy before the next one starts (5)
+#   -e upgrade_allow_deprecated_apis=true     Continue even if clients still use APIs that the target version removes (false)
+#   -e upgrade_record_directory=DIR           Directory on the controller for the record of the run (.upgrades next to the inventory)
+#   -e upgrade_availability_file=FILE         JSON output of an availability prober, to include in the record
 # It also accepts the options of verify.
 # `make docs` generates this comment from upgrade_containerd.meta.yml.
 
@@ -58,13 +59,13 @@
     - name: Software | Copy the binaries
       ansible.builtin.import_tasks: tasks/software/fetch.yml
 
-    - name: Software | Check that the bundle has the planned containerd
+    - name: Software | Check that the bundle has the planned versions
       quorum.kubeadm.bundle_files:
         source: "{{ kube_bundle_dir }}"
         kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
         roles: "{{ kube_bundle_roles }}"
-        only: [containerd]
-        containerd: "{{ __plan.plan.containerd_target }}"
+        only: "{{ __inputs.binaries }}"
+        versions: "{{ __inputs.versions }}"
       check_mode: true
       changed_when: false # only verifies the bundle
 
@@ -87,10 +88,11 @@
       ansible.builtin.import_tasks: tasks/roll/end.yml
 
 # Deprecated names that still work. `make docs` generates this comment too.
-#   -e upgrade_until=HOST                  Old name of roll_until
-#   -e upgrade_batch=N                     Old name of roll_batch (1)
-#   -e upgrade_allow_downtime=true         Old name of allow_downtime (false)
-#   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
-#   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
-#   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)
-#   -e upgrade_drain_unmanaged=delete      Old name of drain_unmanaged (fail)
+#   -e kube_bundle_containerd_version=VERSION  Old name of kube_containerd_version (from the inventory, or pinned)
+#   -e upgrade_until=HOST                      Old name of roll_until
+#   -e upgrade_batch=N                         Old name of roll_batch (1)
+#   -e upgrade_allow_downtime=true             Old name of allow_downtime (false)
+#   -e upgrade_drain_policy=POLICY             Old name of drain_policy (fail)
+#   -e upgrade_drain_seconds=SECONDS           Old name of drain_seconds (300)
+#   -e upgrade_drain_wait_seconds=SECONDS      Old name of drain_wait_seconds (3600)
+#   -e upgrade_drain_unmanaged=delete          Old name of drain_unmanaged (fail)

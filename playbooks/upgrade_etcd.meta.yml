@@ -1,8 +1,9 @@
 ---
 short_description: Upgrade an external etcd cluster
 description: >-
-  Upgrades external etcd members to the version pinned for O(kube_version), one at a time, with the leader last. Run it
-  before C(upgrade), because a newer etcd works with an older Kubernetes. C(upgrade) handles stacked members itself.
+  Upgrades external etcd members to C(kube_etcd_version) or the version pinned for O(kube_version), one at a time, with
+  the leader last. Run it before C(upgrade), because a newer etcd works with an older Kubernetes. C(upgrade) handles
+  stacked members itself.
 argument_specs:
   upgrade_etcd:
     short_description: Options of the upgrade_etcd playbook

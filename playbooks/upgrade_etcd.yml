@@ -1,6 +1,6 @@
 ---
-# Upgrades external etcd members to the version pinned for kube_version, one at a time, with the leader last. Run it before
-# upgrade, because a newer etcd works with an older Kubernetes. upgrade handles stacked members itself.
+# Upgrades external etcd members to kube_etcd_version or the version pinned for kube_version, one at a time, with the leader last.
+# Run it before upgrade, because a newer etcd works with an older Kubernetes. upgrade handles stacked members itself.
 # Changes: Members that run a different version.
 #   --check                     Print all findings and the plan
 #   -e kube_version=VERSION     Target Kubernetes version (from the inventory)
@@ -30,6 +30,7 @@
     plan_step: external_etcd_plan
     plan_arguments:
       version: "{{ kube_version | quorum.kubeadm.as_version }}"
+      etcd: "{{ hostvars[groups['etcd'][0]].kube_etcd_version | default('') }}"
     inspect_operation: etcd
     inspect_drains: false
     inspect_gates: false
@@ -43,9 +44,13 @@
     kube_bundle_arch: "{{ __kube_preflight_node.node.release_arch }}"
     kube_bundle_os_family: "{{ __kube_preflight_node.node.os.family }}"
     kube_bundle_roles: [etcd]
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Software | Copy the binaries
       ansible.builtin.import_tasks: tasks/software/fetch.yml
+
+    - name: Software | Check the version of etcd
+      ansible.builtin.import_tasks: tasks/software/check_etcd.yml
 
 - name: Snapshot | Take an etcd snapshot before the first change
   hosts: "{{ groups['kube_upgrade_etcd_snapshot'] | default([]) }}"

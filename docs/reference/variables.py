@@ -50,6 +50,7 @@ RUN_OPTIONS = {
 }
 # The page describes these defaults, which are Jinja expressions, in words.
 DERIVED = {
+    "kube_containerd_version": '`""`',
     "kube_control_plane_endpoint": "`kube_vip` and `kube_api_port`",
     "kube_kubeconfig": "`.kube/config` in the inventory directory, or `.kube/prod.config` next to `prod.yml`",
     "kube_node_ip": "`ansible_host`, or detected",
@@ -74,7 +75,7 @@ TOPICS = {
     "Pod network and DNS": (
         "kube_cni_* kube_proxy kube_dns_domain kube_control_plane_coredns* kube_control_plane_kube_proxy_config"
     ),
-    "Software sources": "kube_source_* kube_bundle_* kube_image_repository",
+    "Software sources": "kube_source_* kube_bundle_* kube_image_repository kube_*_version",
     "Certificates and CAs": (
         "kube_certificates_* kube_ca_* kube_front_proxy_ca_* etcd_ca_* etcd_encryption_algorithm "
         "kube_control_plane_encryption_algorithm kube_certificate_valid_days"
@@ -154,6 +155,7 @@ GUIDES = {
     "topologies.md#unmanaged-etcd": "kube_control_plane_etcd_external",
     "troubleshooting.md#no-space-in-etcd": "etcd_quota_mib",
     "upgrade.md": "kube_version",
+    "patching.md": "kube_containerd_version kube_runc_version kube_etcd_version",
 }
 # These also show only their first sentence. The rest is background, without a limit or a warning.
 BRIEF = (
@@ -170,7 +172,7 @@ ADVANCED = (
     "kube_preflight_arp_address kube_preflight_min_* kube_preflight_*_seconds kube_worker_timeout "
     "kubelet_settle_timeout kubelet_stable_seconds "
     "containerd_restrict_oom_score_adj etcd_backup_minimum_free_mib etcd_backup_ssh_port etcd_compaction_* "
-    "etcd_encryption_algorithm etcd_metrics_urls etcd_snapshot_* kube_bundle_containerd_version kube_bundle_dir "
+    "etcd_encryption_algorithm etcd_metrics_urls etcd_snapshot_* kube_bundle_dir "
     "kube_certificates_fail_days kube_certificates_warn_days kube_lb_advert_seconds kube_lb_max_connections "
     "kube_lb_priority kube_monitor_thanos_file kube_source_key* "
     # Their guides describe these in full.

@@ -15,6 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources, pod_networks, versions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.chosen_versions import Chosen, chosen_release
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 
@@ -26,8 +27,10 @@ def _call(function: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
         raise AnsibleFilterError(str(exc)) from exc
 
 
-def release_component(kube_version: str, name: str) -> str:
-    """A component's version or image tag for a Kubernetes version."""
+def release_component(kube_version: str, name: str, chosen: object = "") -> str:
+    """A component's version or image tag for a Kubernetes version, unless the user has chosen another."""
+    if chosen:
+        return str(getattr(_call(chosen_release, kube_version, {name: chosen}), name))
     return str(_call(versions.component, kube_version, name))
 
 
@@ -41,9 +44,11 @@ def release_downloads(
     checksums: Mapping[str, str] | None = None,
     family: str = "",
     containerd: str = "",
+    chosen: Chosen | None = None,
 ) -> list[dict[str, Any]]:
     """The files for hosts with these roles, in the format of release_files."""
-    options = {"packaged": packaged, "base": base, "checksums": checksums, "family": family, "containerd": containerd}
+    chosen = {"containerd": containerd, **(chosen or {})}
+    options = {"packaged": packaged, "base": base, "checksums": checksums, "family": family, "chosen": chosen}
     rows: list[dict[str, Any]] = _call(files_of, kube_version, arch, roles, **options)
     return rows
 
@@ -54,14 +59,16 @@ def release_images(
     repository: str = "registry.k8s.io",
     cni: str = "flannel",
     addons: Any = None,
+    *,
+    etcd: object = "",
 ) -> list[str]:
     """The images for hosts with these roles. Hosts with only external etcd need none."""
     from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog  # noqa: PLC0415 - Ansible imports all filters in every run
 
     if not download_sources.uses_packages(roles):
         return []
-    is_flannel = cni == "flannel"
-    found: list[str] = _call(versions.images, kube_version, "control_plane" in roles, repository, flannel=is_flannel)
+    options = {"flannel": cni == "flannel", "etcd": release_component(kube_version, "etcd", etcd)}
+    found: list[str] = _call(versions.images, kube_version, "control_plane" in roles, repository, **options)
     return [*found, *pod_networks.images_to_pull(cni), *_call(catalog.images_to_pull, plain(addons))]
 
 

@@ -10,7 +10,7 @@ DOCUMENTATION:
   short_description: Look up the component version pinned for a Kubernetes version
   description:
     - Reads the collection's release table, and fails for a version that is not in it.
-  positional: name
+  positional: name, chosen
   options:
     _input:
       description: Kubernetes version without C(v).
@@ -20,6 +20,10 @@ DOCUMENTATION:
       description: Name of the component.
       type: str
       required: true
+    chosen:
+      description: A version of containerd, runc or etcd to return instead, if the collection supports it.
+      type: str
+      default: ""
 
 EXAMPLES: |
   - name: Versions | Show the pause image tag

@@ -42,9 +42,13 @@ DOCUMENTATION:
       type: str
       default: ""
     containerd:
-      description: Version of containerd. If empty, the one that is pinned for the Kubernetes version.
+      description: Version of containerd, unless O(chosen) has one.
       type: str
       default: ""
+    chosen:
+      description: Versions of C(containerd), C(runc) and C(etcd). An empty or missing one selects the pinned version.
+      type: dict
+      default: {}
 
 EXAMPLES: |
   - name: Release | Show the result

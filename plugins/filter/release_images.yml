@@ -32,6 +32,10 @@ DOCUMENTATION:
     addons:
       description: The add-ons, as in C(kube_addons).
       type: raw
+    etcd:
+      description: Version of etcd, as in C(kube_etcd_version).
+      type: str
+      default: ""
 
 EXAMPLES: |
   - name: Release | Show the result

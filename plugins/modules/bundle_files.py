@@ -39,8 +39,11 @@ options:
     description: Names of the files to install. Other files are neither installed nor verified.
     type: list
     elements: str
+  versions:
+    description: Refuse a bundle that has other versions of C(containerd), C(runc) or C(etcd). Empty values are skipped.
+    type: dict
   containerd:
-    description: Refuse a bundle that has another version of containerd.
+    description: The same for containerd alone, unless O(versions) has that key.
     type: str
 extends_documentation_fragment:
   - quorum.kubeadm.receipt
@@ -94,6 +97,7 @@ SPEC: dict[str, Any] = {
     "source": {"type": "str", "required": True},
     "kube_version": {"type": "str", "required": True},
     "roles": {"type": "list", "elements": "str", "choices": list(ROLES), "required": True},
+    "versions": {"type": "dict"},
     "containerd": {"type": "str"},
     "only": {"type": "list", "elements": "str"},
     "receipt": receipts.OPTION,

@@ -22,6 +22,9 @@ OF_A_RUN = re.compile(
 OF_THE_NEXT = {
     "kube_ca_valid_days",
     "kube_certificate_valid_days",
+    "kube_containerd_version",
+    "kube_etcd_version",
+    "kube_runc_version",
     "kube_control_plane_coredns_repository",
     "kube_control_plane_encryption_algorithm",
     "kube_control_plane_etcd_cert_sans",

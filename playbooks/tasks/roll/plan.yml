@@ -23,7 +23,7 @@
     args:
       operation: "{{ roll_operation }}"
       version: "{{ kube_version | quorum.kubeadm.as_version }}"
-      containerd: "{{ kube_bundle_containerd_version | default(omit) }}"
+      chosen: "{{ __kube_chosen_versions }}"
       # hostvars excludes the role's default, which the plan derives from kube_version.
       etcd_tag: "{{ hostvars[inventory_hostname].kube_control_plane_etcd_image_tag | default('') }}"
       image_repository: "{{ kube_image_repository }}"

@@ -4,7 +4,7 @@
     source: "{{ kube_bundle_dir }}"
     kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
     roles: "{{ __cluster.software_roles[inventory_hostname] }}"
-    only: [containerd, containerd-shim-runc-v2, ctr, runc]
+    only: "{{ __inputs.binaries }}"
   register: __upgrade_runtime
 
 - name: upgrade | containerd | Configure containerd

@@ -39,6 +39,8 @@ PROGRAMS = {
     "kubeadm": ["/usr/bin/kubeadm", "version", "-o", "short"],
     "containerd": ["/usr/bin/containerd", "--version"],
 }
+# containerd runs the first runc in systemd's PATH. Debian and Ubuntu install theirs in /usr/sbin.
+RUNC_PATHS = ("/usr/local/sbin/runc", "/usr/local/bin/runc", "/usr/sbin/runc", "/usr/bin/runc")
 VERSION = re.compile(r"(?:^|[\sv])(\d+\.\d+\.\d+(?:-[0-9A-Za-z.-]+)?)")
 # One line of YAML or formatted JSON with a key and a scalar.
 SCALAR = r"""^[\s-]*["']?{key}["']?:[ \t]+["']?([^"'\s#,]+)"""
@@ -148,13 +150,14 @@ def read_versions(host: Host) -> dict[str, str | None]:
     bundle, cache = FileCache(host, BUNDLE_STATE), FileCache(host, VERSION_CACHE)
     versions: dict[str, str | None] = {}
     started = {}
-    for name, argv in PROGRAMS.items():
+    programs = {**PROGRAMS, "runc": [next(filter(host.exists, RUNC_PATHS), RUNC_PATHS[-1]), "--version"]}
+    for name, argv in programs.items():
         versions[name] = bundle.get(argv[0], "version") or cache.get(argv[0], "version")
         if not versions[name] and host.exists(argv[0]):
             started[name] = host.start([host.real(argv[0]), *argv[1:]])
     for name, process in started.items():
         versions[name] = parse_version(host.finish(process, timeout=20).out)
-        cache.put(PROGRAMS[name][0], version=versions[name])
+        cache.put(programs[name][0], version=versions[name])
     if started:
         cache.save()
     return {f"{name}_version": version for name, version in versions.items()}

@@ -14,7 +14,13 @@ from ..common.reversible import with_rollback
 from ..common.version import Version, image_version, known_version
 from ..common.x509 import has_intermediate
 from ..releases import version_skew as skew
-from ..releases.versions import DEFAULT_VERSION, OLDEST_NEW_CLUSTER, RELEASES, for_new_clusters, supported
+from ..releases.versions import (
+    DEFAULT_VERSION,
+    OLDEST_NEW_CLUSTER,
+    RELEASES,
+    for_new_clusters,
+    unsupported_version_step,
+)
 from ..site.etcd_plan import EXTERNAL
 from ..site.inputs import CONTROL_PLANE, ETCD, LB, WORKER
 from ..site.node_actions import JOIN_CONTROL_PLANE, reset_step
@@ -136,7 +142,7 @@ def api_via(context: PreflightContext) -> Iterator[Finding]:
 def supported_version(context: PreflightContext) -> Iterator[Finding]:
     desired = context.inputs.version
     if desired and desired.series not in RELEASES:
-        yield fatal("", "version", f"kube_version {desired} is not supported", f"Use one of {', '.join(supported())}")
+        yield fatal("", "version", f"kube_version {desired} is not supported", unsupported_version_step(desired))
     elif desired:
         yield from skew.preview(desired)
 

@@ -7,11 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Any, Callable
 
 from ..common.findings import FATAL, WARNING, Finding
 from ..common.kubelet_settings import merge
 from ..common.next_steps import SetVariable
+from ..errors import InputError
+from ..releases.chosen_versions import chosen_release
+from ..releases.versions import ComponentVersions
 from ..site.etcd_plan import NEW_MEMBER
 from ..site.facts import NodeInfo
 from ..site.inputs import CONTROL_PLANE, HostInputs, SiteInputs
@@ -24,6 +28,14 @@ class PreflightContext:
     # Only the hosts whose facts were collected.
     nodes: Mapping[str, NodeInfo]
     plan: SitePlan
+
+    @cached_property
+    def release(self) -> ComponentVersions | None:
+        """The component versions that new machines get. None if an input is invalid, which another check reports."""
+        try:
+            return chosen_release(str(self.inputs.version), self.inputs.source.chosen)
+        except InputError:
+            return None
 
     def hosts_with_facts(self) -> Iterator[tuple[HostInputs, NodeInfo]]:
         for name, node in self.nodes.items():

@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
-from ..common.next_steps import AddHost, RemoveHost
+from ..common.next_steps import AddHost, NextStep, Playbook, RemoveHost
 from ..common.version import Version, known_version, parse_version
 from ..releases import version_skew as skew
-from ..releases.versions import RELEASES, release_for
+from ..releases.versions import RELEASES
 from ..site.etcd_actions import GONE, JOIN, LEAVE
 from ..site.etcd_plan import EXTERNAL, NEW_MEMBER
 from ..site.inputs import CONTROL_PLANE, ETCD, WORKER
@@ -114,13 +114,25 @@ def joining_versions(context: PreflightContext) -> Iterator[Finding]:
     """An older etcd minor version cannot join. After `upgrade_etcd`, kube_version may still install one."""
     joining = [name for name, action in context.plan.etcd.actions.items() if action == JOIN]
     desired = context.inputs.version
-    if not joining or not desired or desired.series not in RELEASES:
+    if not joining or not context.release:
         return
-    newest, offered = max(_running(context).values(), default=None), parse_version(release_for(desired).etcd)
+    newest, offered = max(_running(context).values(), default=None), parse_version(context.release.etcd)
     if newest and newest.minors_after(offered) > 0:
         found = f"kube_version {desired} installs etcd {offered}, which cannot join members running {newest}"
         step = "Upgrade Kubernetes first, to the version that etcd was upgraded for"
         yield from (fatal(name, "etcd-version", found, step) for name in joining)
+
+
+def chosen_member_version(context: PreflightContext) -> Iterator[Finding]:
+    """`site` would replace the binary, and the members would change their version at their next restart."""
+    if not context.release or not context.inputs.source.chosen.get("etcd") or context.inputs.rules.restores:
+        return
+    chosen = parse_version(context.release.etcd)
+    older = [name for name, version in _running(context).items() if version < chosen]
+    if older:
+        found = f"kube_etcd_version is {chosen}, but the member runs an older etcd, and site never upgrades"
+        step = NextStep(Playbook("upgrade_etcd", kube_version=str(context.inputs.version)))
+        yield from (fatal(name, "etcd-version", found, step) for name in older)
 
 
 def disk_latency(context: PreflightContext) -> Iterator[Finding]:
@@ -141,5 +153,6 @@ CHECKS: tuple[Check, ...] = (
     removals,
     member_versions,
     joining_versions,
+    chosen_member_version,
     disk_latency,
 )

@@ -20,7 +20,7 @@ _STOPPED = ("etcd", "haproxy", "kube-apiserver", "kube-controller-manager", "kub
 # Linux shortens process names to 15 characters.
 _PROCESSES = {*_STOPPED, *(name[:15] for name in _STOPPED)}
 _REMOVED = ("backups", "etcd", "receipts", "running", "units")
-_KEPT_OF_KUBERNETES = ("api", "busy", "containerd_version", "kubelet_version")
+_KEPT_OF_KUBERNETES = ("api", "busy", "containerd_version", "kubelet_version", "runc_version")
 
 
 def after_removal(nodes: Mapping[str, Facts], name: str) -> dict[str, Facts]:

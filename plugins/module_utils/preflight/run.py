@@ -30,6 +30,7 @@ from . import proxies as preflight_proxies
 from . import public_addresses as preflight_public
 from . import running_cluster as preflight_running_cluster
 from . import software as preflight_software
+from . import versions as preflight_versions
 from .addons import addon_ports, check_addons
 from .adoption import check_health
 from .calico import check_calico
@@ -55,6 +56,7 @@ CHECKS = (
     *preflight_hosts.CHECKS,
     *preflight_kernel.CHECKS,
     *preflight_software.CHECKS,
+    *preflight_versions.CHECKS,
     *preflight_proxies.CHECKS,
     *preflight_endpoint.CHECKS,
     *preflight_local_proxies.CHECKS,

@@ -14,7 +14,6 @@ from ..common.reversible import rename_aside
 from ..host.other_tools import RUNTIME_PACKAGES
 from ..releases.download_list import files_of
 from ..releases.download_sources import PACKAGES
-from ..releases.versions import RELEASES
 from ..reset.owned import UNIT_FILES
 from ..site.facts import NodeInfo
 from ..site.foreign_vip import TAKE_OVER, foreign_balancers
@@ -70,7 +69,7 @@ def mirrors_without_tls(context: PreflightContext) -> Iterator[Finding]:
 
 def checksums(context: PreflightContext) -> Iterator[Finding]:
     source, version = context.inputs.source, context.inputs.version
-    if source.kind == "bundle" or version is None or version.series not in RELEASES:
+    if source.kind == "bundle" or context.release is None:
         return
     machines = {(MACHINES.get(node.arch, ""), node.os_family) for _host, node in context.kubernetes_hosts()}
     for arch in sorted({arch for arch, _family in machines} - {""}):
@@ -84,6 +83,7 @@ def checksums(context: PreflightContext) -> Iterator[Finding]:
                 packaged=source.packages,
                 checksums=source.checksums,
                 family=family,
+                chosen=source.chosen,
             )
         ]
         unknown = list(dict.fromkeys(row["path"].rsplit("/", 1)[-1] for row in rows if not row["sha256"]))

@@ -6,12 +6,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import asdict
 from typing import Any
 
 from ..errors import InputError
 from .checksums import CHECKSUMS
-from .download_sources import ARCHITECTURES, PUBLICATIONS, STATIC_FAMILIES, _row, uses_packages, version_of
-from .versions import containerd_for
+from .chosen_versions import Chosen, chosen_release
+from .download_sources import ARCHITECTURES, PUBLICATIONS, STATIC_FAMILIES, _row, uses_packages
 
 
 def files_of(
@@ -23,7 +24,7 @@ def files_of(
     checksums: Mapping[str, str] | None = None,
     packaged: bool = False,
     family: str = "",
-    containerd: str = "",
+    chosen: Chosen | None = None,
 ) -> list[dict[str, Any]]:
     """The files that hosts with these roles download, in the format of the release_files module.
 
@@ -31,7 +32,7 @@ def files_of(
     checksums: SHA-256 sums by upstream URL, which take precedence over the table.
     packaged: skip files that the Kubernetes packages provide.
     family: the hosts' OS family, if they all have the same one.
-    containerd: its version, or "" for the release's own.
+    chosen: the versions that replace the pinned ones, by component.
 
     If no checksum is known, sha256 is "" and sums_urls lists where to fetch it.
     """
@@ -41,8 +42,7 @@ def files_of(
     packaged = packaged and uses_packages(roles)
     needed = [one for one in PUBLICATIONS if set(one.roles) & set(roles) and not (packaged and one.packaged)]
     static = "static-" if family in STATIC_FAMILIES else ""
-    versions = {one.component: version_of(one.component, kube_version) for one in needed}
-    versions["containerd"] = containerd_for(kube_version, containerd)
+    versions = {**asdict(chosen_release(kube_version, chosen)), "kubernetes": kube_version}
     rows = [_row(one, versions[one.component], {"arch": arch, "static": static}, base, known) for one in needed]
     for row in rows:
         row["members"] = {

@@ -15,7 +15,7 @@ from typing import Any
 from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.version import parse_version
 from ..errors import InputError
-from .versions import release_for, release_series
+from .versions import release_series
 
 ARCHITECTURES = ("amd64", "arm64")
 NODES = ("control_plane", "worker")
@@ -107,11 +107,6 @@ PUBLICATIONS = (
 def uses_packages(roles: Sequence[str]) -> bool:
     """Whether hosts with these roles use Kubernetes' packages. Hosts with only external etcd do not."""
     return bool(set(roles) & set(NODES))
-
-
-def version_of(component: str, kube_version: str) -> str:
-    """The version of a component for a Kubernetes version."""
-    return kube_version if component == "kubernetes" else str(getattr(release_for(kube_version), component))
 
 
 def mirrored(url: str, base: str) -> str:

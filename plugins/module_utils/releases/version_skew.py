@@ -33,9 +33,12 @@ ALLOWED = VersionCheck(True)
 
 
 def preview(target: Version) -> list[Finding]:
-    """A warning for a pre-release."""
+    """A warning for a pre-release, or for a release whose minor version the table knows only from one."""
     if not target.is_preview:
-        return []
+        known = parse_version(RELEASES[target.series].newest_patch) if is_supported(target) else target
+        found = f"Kubernetes {target} is untested, because this release of the collection knows only {known}"
+        step = "Update the collection, or try this version on a disposable cluster first"
+        return [warning("", "version", found, step)] if known.is_preview else []
     found = f"Kubernetes {target} is a pre-release, and a cluster cannot be downgraded from it"
     return [warning("", "version", found, "Use it only for a disposable cluster")]
 

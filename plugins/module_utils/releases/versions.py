@@ -47,7 +47,6 @@ _COMMON = {
 }
 # The containerd release to install for each minor version that an upgrade has to pass through.
 CONTAINERD_STEPS = {"2.1": "2.1.9", "2.2": "2.2.10", "2.3": "2.3.7"}
-CONTAINERD_OPTION = "kube_bundle_containerd_version"
 # Clusters of older releases can be operated, restored and upgraded, but not created.
 OLDEST_NEW_CLUSTER = "1.34"
 # Such clusters usually run containerd 1.7, which can be upgraded to 2.3 but not to 2.4.
@@ -156,7 +155,17 @@ def suggested_version(given: object) -> str:
     numbers = re.match(r"\s*[vV]?(\d+\.\d+)(\.\d{1,3}\b)?", str(given), re.ASCII)
     if not numbers or numbers[1] not in RELEASES:
         return f"three numbers, like {DEFAULT_VERSION}"
-    return numbers[1] + numbers[2] if numbers[2] else RELEASES[numbers[1]].newest_patch
+    newest = RELEASES[numbers[1]].newest_patch
+    if numbers[2]:
+        return numbers[1] + numbers[2]
+    return f"three numbers, like {numbers[1]}.0" if parse_version(newest).is_preview else newest
+
+
+def unsupported_version_step(version: Version) -> str:
+    """The next step for a Kubernetes version whose minor version is not in the table."""
+    if version.minors_after(parse_version(f"{supported()[-1]}.0")) > 0:
+        return f"Update the collection. This release supports Kubernetes up to {newest_version()}"
+    return f"Use {DEFAULT_VERSION} for a new cluster. A running cluster needs {supported()[0]} or newer"
 
 
 def parse_kube_version(text: str) -> Version:
@@ -175,7 +184,7 @@ def release_for(kube_version: str | Version) -> ComponentVersions:
             f"Kubernetes {version} is not supported by this release of the collection",
             where="kube_version",
             found=str(version),
-            next_step=f"Use one of {', '.join(supported())}",
+            next_step=unsupported_version_step(version),
         )
     return RELEASES[version.series]
 
@@ -199,32 +208,17 @@ def component(kube_version: str, name: str) -> str:
     return str(getattr(release, name))
 
 
-def containerd_for(kube_version: str, chosen: str = "") -> str:
-    """The containerd version to install: the release's own, or the intermediate step that the user has chosen."""
-    pinned = release_for(kube_version).containerd
-    if not chosen:
-        return pinned
-    version = parse_version(chosen, CONTAINERD_OPTION)
-    known = sorted({*CONTAINERD_STEPS, *(parse_version(one.containerd).series for one in RELEASES.values())})
-    if version.series not in known:
-        raise InputError(
-            "The collection cannot configure this version of containerd",
-            where=CONTAINERD_OPTION,
-            found=str(version),
-            next_step=f"Use a release of {', '.join(known)}, or remove the variable to install {pinned}",
-        )
-    return str(version)
-
-
 def etcd_image_tag(kube_version: str) -> str:
     """kubeadm's tag of the etcd image."""
     return component(kube_version, "etcd") + "-0"
 
 
-def images(kube_version: str, control_plane: bool, repository: str = REGISTRY, *, flannel: bool = True) -> list[str]:
+def images(
+    kube_version: str, control_plane: bool, repository: str = REGISTRY, *, flannel: bool = True, etcd: str = ""
+) -> list[str]:
     """The images that a node needs, with exactly the references that the kubelet uses.
 
-    The images of pod networks other than flannel are in pod_networks.py.
+    etcd: its version, or "" for the pinned one. The images of pod networks other than flannel are in pod_networks.py.
     """
     release = release_for(kube_version)
     tag = "v" + kube_version.lstrip("v")
@@ -239,5 +233,5 @@ def images(kube_version: str, control_plane: bool, repository: str = REGISTRY, *
     ]
     if control_plane:
         servers = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
-        refs += [f"{repository}/{name}:{tag}" for name in servers] + [f"{repository}/etcd:{release.etcd}-0"]
+        refs += [f"{repository}/{name}:{tag}" for name in servers] + [f"{repository}/etcd:{etcd or release.etcd}-0"]
     return refs

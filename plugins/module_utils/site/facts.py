@@ -98,6 +98,7 @@ class KubernetesFacts:
     kubelet_version: str = ""
     kubeadm_version: str = ""
     containerd_version: str = ""
+    runc_version: str = ""
     ca_pem: str = ""
     etcd_ca_pem: str = ""
     front_proxy_ca_pem: str = ""
@@ -312,6 +313,7 @@ def parse_kubernetes(raw: Mapping[str, Any]) -> KubernetesFacts:
         kubelet_version=read.text(raw.get("kubelet_version")),
         kubeadm_version=read.text(raw.get("kubeadm_version")),
         containerd_version=read.text(raw.get("containerd_version")),
+        runc_version=read.text(raw.get("runc_version")),
         ca_pem=read.text(raw.get("ca_pem")),
         etcd_ca_pem=read.text(raw.get("etcd_ca_pem")),
         front_proxy_ca_pem=read.text(raw.get("front_proxy_ca_pem")),

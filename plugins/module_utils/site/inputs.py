@@ -22,6 +22,7 @@ from ..common.version import Version
 from ..firewall.settings import FirewallSettings
 from ..firewall.settings import parse_settings as parse_firewall_settings
 from ..load_balancer import local_proxy
+from ..releases.chosen_versions import ETCD_TAG, VARIABLES
 from ..releases.versions import suggested_version
 from . import variable_names
 from .group_names import check_group_names
@@ -94,6 +95,9 @@ class SoftwareSource:
     # SHA-256 by upstream URL.
     checksums: Mapping[str, str] = field(default_factory=dict)
     packages: bool = True
+    # The values of the version variables, by component, and etcd's image tag. preflight/versions.py checks them.
+    chosen: Mapping[str, object] = field(default_factory=dict)
+    etcd_tag: str = ""
 
     @property
     def uses_packages(self) -> bool:
@@ -307,7 +311,7 @@ def _different_values(hosts: Mapping[str, Any], cluster: Mapping[str, Any]) -> I
     """Cluster-wide variables that differ on one host. 6443 equals "6443"."""
     for name, raw in hosts.items():
         for key, value in (raw.get("overrides") or {}).items():
-            if key in CLUSTER and key in cluster and str(value) != str(cluster[key]):
+            if (key in CLUSTER or key == VARIABLES["etcd"]) and key in cluster and str(value) != str(cluster[key]):
                 found = f"{key} is {read.show(value)} for this host, but {read.show(cluster[key])} for the others"
                 yield fatal(name, "input", found, NextStep(SetVariable(key), " once for all hosts"))
 
@@ -365,6 +369,8 @@ def parse_inputs(raw: Mapping[str, Any]) -> tuple[SiteInputs, list[Finding]]:
             files=cluster["kube_source_files"],
             checksums=cluster["kube_source_checksums"],
             packages=cluster["kube_source_packages"],
+            chosen={component: given.get(variable) for component, variable in VARIABLES.items()},
+            etcd_tag=str(given.get(ETCD_TAG) or ""),
         ),
         monitors=tuple(raw.get("monitors") or ()),
         stored=parse_settings(raw.get("settings") or {}),

@@ -8,6 +8,7 @@ from __future__ import annotations
 import hashlib
 import os
 import stat
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
@@ -20,8 +21,7 @@ from ..host.containerd_runtimes import runs_version_1
 from ..host.file_cache import BLOCK, FileCache
 from ..host.file_specs import check_path
 from ..host.host import Host, Labeller
-from ..host.kubernetes import BUNDLE_STATE
-from ..releases.versions import CONTAINERD_OPTION
+from ..host.kubernetes import BUNDLE_STATE, RUNC_PATHS, read_versions
 from .bundle import Bundle, BundleFile, check_bundle, parse_bundle
 from .packaged_files import BINARIES, packaged_paths
 
@@ -31,8 +31,6 @@ ETCD_MEMBER = "/var/lib/etcd/member"
 CONTAINERD = "/usr/bin/containerd"
 RUNTIME = ("containerd", "containerd-shim-runc-v2", "ctr", "runc")
 RUNC = "/usr/bin/runc"
-# These precede /usr/bin in systemd's PATH, where containerd looks for runc. Debian and Ubuntu install it in /usr/sbin.
-EARLIER_IN_PATH = ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin")
 
 
 @dataclass(frozen=True)
@@ -62,12 +60,21 @@ def has_newer_etcd(host: Host, cache: FileCache, offered: str | None) -> bool:
     return parse_version(installed) > parse_version(offered)
 
 
-def runs_other_containerd(host: Host, cache: FileCache, offered: str | None) -> bool:
-    """Whether this is a joined node with a different containerd. Only upgrade_containerd replaces that."""
-    installed = cache.get(CONTAINERD, "version")
-    if not installed:
-        return runs_version_1(host)
-    return bool(offered and installed != offered and host.exists(KUBELET_CONF))
+def kept_runtime(host: Host, cache: FileCache, offered: Mapping[str, str]) -> tuple[str, ...]:
+    """The binaries that only upgrade_containerd may replace, because a joined node runs another version of them.
+
+    A binary that reports no version is damaged, and is not kept.
+    """
+    if not cache.get(CONTAINERD, "version") and runs_version_1(host):
+        return RUNTIME
+    installed = read_versions(host) if host.exists(KUBELET_CONF) else {}
+
+    def differs(component: str) -> bool:
+        return component in offered and installed.get(f"{component}_version") not in (None, offered[component])
+
+    if differs("containerd"):
+        return RUNTIME
+    return ("runc",) if differs("runc") else ()
 
 
 def plan_install(host: Host, cache: FileCache, files: list[BundleFile]) -> InstallPlan:
@@ -93,7 +100,7 @@ def plan_install(host: Host, cache: FileCache, files: list[BundleFile]) -> Insta
 def other_runcs(host: Host) -> list[str]:
     """The copies of runc that containerd would run instead of the installed one."""
     own = os.path.realpath(host.real(os.path.dirname(RUNC)))
-    paths = [f"{folder}/runc" for folder in EARLIER_IN_PATH if os.path.realpath(host.real(folder)) != own]
+    paths = [path for path in RUNC_PATHS if os.path.realpath(host.real(os.path.dirname(path))) != own]
     return [path for path in paths if host.exists(path) and not _links_to_runc(host.real(path))]
 
 
@@ -201,18 +208,20 @@ def _refuse(source: str, wrong: list[str]) -> None:
         raise InputError(what, where=source, found="; ".join(wrong), next_step="Copy the bundle to the host again")
 
 
-def check_containerd(bundle: Bundle, source: str, planned: str | None) -> None:
-    """The plan has checked the step to one version, so no other may be installed."""
-    offered = bundle.version_of(CONTAINERD)
-    if planned and offered and offered != planned:
+def check_versions(bundle: Bundle, source: str, required: Mapping[str, object]) -> None:
+    """Refuse a bundle that would install other versions than the user has chosen, or a plan has checked."""
+    versions = {name: str(parse_version(str(value).strip(), name)) for name, value in required.items() if value}
+    missing = [name for name, version in versions.items() if bundle.versions.get(name, version) != version]
+    if missing:
+        options = {f"kube_{name}_version": version for name, version in versions.items()}
+        arguments = " ".join(f"-e {variable}={version}" for variable, version in options.items())
+        lacking = ", ".join(f"{name} {versions[name]}" for name in missing)
         raise InputError(
-            f"The bundle does not have containerd {planned}. Nothing was installed",
+            f"The bundle does not have {lacking}. Nothing was installed",
             where=source,
-            found=f"containerd {offered}",
+            found=", ".join(f"{name} {bundle.versions[name]}" for name in missing),
             next_step=NextStep(
-                Playbook("bundle", **{CONTAINERD_OPTION: planned}).saying(
-                    f"Create a bundle with -e {CONTAINERD_OPTION}={planned}"
-                ),
+                Playbook("bundle", **options).saying(f"Create a bundle with {arguments}"),
                 ", and ",
                 SetVariable("kube_bundle_file").saying("set kube_bundle_file to it"),
             ),
@@ -233,14 +242,15 @@ def install_bundle(host: Host, params: dict[str, Any], *, effects: bool, label: 
     source = check_path(params["source"])
     bundle = parse_bundle(host.read_text(f"{source}/manifest.json"), source)
     check_bundle(bundle, source, params["kube_version"], os.uname().machine)
-    check_containerd(bundle, source, params.get("containerd"))
+    check_versions(bundle, source, {"containerd": params.get("containerd"), **(params.get("versions") or {})})
     cache = FileCache(host, BUNDLE_STATE)
     files = select_files(host, bundle, params["roles"], params["only"])
     if has_newer_etcd(host, cache, bundle.version_of(ETCD)):
         # upgrade_etcd has already installed all binaries for etcd hosts, including kubeadm.
         files = [file for file in files if "etcd" not in file.roles]
-    if params["only"] is None and runs_other_containerd(host, cache, bundle.version_of(CONTAINERD)):
-        files = [file for file in files if os.path.basename(file.install) not in RUNTIME]
+    if params["only"] is None:
+        kept = kept_runtime(host, cache, bundle.versions)
+        files = [file for file in files if os.path.basename(file.install) not in kept]
     plan = plan_install(host, cache, files)
     # Only upgrade_containerd names runc. adopt leaves other copies alone, because its rollback does not save them.
     links = other_runcs(host) if params["only"] and any(file.install == RUNC for file in files) else []

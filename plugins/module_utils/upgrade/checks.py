@@ -16,9 +16,10 @@ from ..common.version import Version, known_version, parse_version
 from ..operation.checks import AGAIN, Snapshot, serves_only_clients
 from ..operation.snapshot import CONTROL_PLANE, Machine
 from ..releases import version_skew as skew
+from ..releases.chosen_versions import ETCD, ETCD_TAG, VARIABLES
 from ..releases.versions import release_for
 from ..site.evidence import traces
-from .order import NodeToUpgrade, UpgradeTarget
+from .order import RUNTIME, NodeToUpgrade, UpgradeTarget
 
 
 @dataclass(frozen=True)
@@ -28,6 +29,8 @@ class UpgradeScope:
     snapshot: Snapshot
     nodes: tuple[NodeToUpgrade, ...]
     target: UpgradeTarget
+    # Whether the inventory selects etcd by its image tag, which takes precedence over kube_etcd_version.
+    has_etcd_tag: bool = False
 
     @property
     def control_planes(self) -> tuple[NodeToUpgrade, ...]:
@@ -145,7 +148,8 @@ def _etcd_versions(cluster: UpgradeScope, wanted: Version) -> list[Finding]:
     findings = []
     for member in cluster.snapshot.etcd.members:
         running = known_version(member.version)
-        if running is None:
+        # upgrade_containerd leaves etcd as it is.
+        if running is None or cluster.target.restart_step == RUNTIME:
             continue
         if not cluster.target.etcd:
             verdict = skew.etcd_with_kubernetes(running, wanted)
@@ -161,11 +165,16 @@ def _etcd_versions(cluster: UpgradeScope, wanted: Version) -> list[Finding]:
 def _etcd_step(cluster: UpgradeScope, running: Version, path: tuple[str, ...]) -> str:
     """An upgrade to the running Kubernetes version installs its etcd, which is often the missing step."""
     if not path:
-        return NextStep(SetVariable("kube_control_plane_etcd_image_tag", f"{running}-0"), " or newer")
+        return NextStep(_set_etcd(cluster, str(running)), " or newer")
     kube = max(cluster.api_versions, default=None)
     if kube and skew.is_supported(kube):
         pinned = parse_version(release_for(kube).etcd)
         steps = ((running, pinned), (pinned, parse_version(cluster.target.etcd)))
         if all(skew.etcd_upgrade(*step).allowed for step in steps):
             return NextStep(f"Install etcd {pinned} first: ", skew.upgrade_command(str(kube)), ", ", AGAIN)
-    return NextStep(SetVariable("kube_control_plane_etcd_image_tag"), f": {' -> '.join(path)}, one upgrade each")
+    return NextStep(_set_etcd(cluster), f": {' -> '.join(path)}, one upgrade each")
+
+
+def _set_etcd(cluster: UpgradeScope, version: str = "") -> SetVariable:
+    variable, suffix = (ETCD_TAG, "-0") if cluster.has_etcd_tag else (VARIABLES[ETCD], "")
+    return SetVariable(variable, version + suffix) if version else SetVariable(variable)

@@ -13,7 +13,8 @@ from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import Manual, NextAction, NextStep, Playbook, Rerun, SetVariable, join_steps
 from ..common.version import Version, parse_version
 from ..releases import version_skew as skew
-from ..releases.versions import CONTAINERD_OPTION, release_for
+from ..releases.chosen_versions import CONTAINERD, VARIABLES
+from ..releases.versions import release_for
 
 CHECK = "containerd"
 CONFIG = "/etc/containerd/config.toml"
@@ -32,13 +33,19 @@ class NodeRuntime:
     lost_settings: tuple[str, ...] = ()
 
 
-def needs_upgrade(installed: Version | None, target: Version, runtime: str = "") -> bool:
-    """A node with a newer minor version keeps it, because an older containerd may not read its data.
+def is_kept(component: str, installed: Version | None, target: Version, *, may_roll_back: bool = False) -> bool:
+    """Whether a node keeps its newer version. An older minor version of containerd may not read its data."""
+    if installed is None or installed <= target:
+        return False
+    return not may_roll_back or (component == CONTAINERD and installed.minors_after(target) > 0)
 
-    runtime: what the Node reports. It is older than the binary if a run was interrupted before the restart.
-    """
-    if installed is None or installed != target:
-        return installed is None or installed.minors_after(target) <= 0
+
+def needs_upgrade(
+    installed: Version | None, target: Version, runtime: str = "", *, may_roll_back: bool = False
+) -> bool:
+    """runtime: what the Node reports. It differs from the binary if a run was interrupted before the restart."""
+    if installed != target:
+        return not is_kept(CONTAINERD, installed, target, may_roll_back=may_roll_back)
     reported = RUNTIME.match(runtime)
     return reported is not None and parse_version(reported[1]) < target
 
@@ -47,7 +54,7 @@ def _commands(path: Sequence[str], pinned: str) -> str:
     """The runs that take containerd along this path. The collection installs no 1.x release."""
     steps: list[NextAction] = []
     for version in path:
-        options = {} if version == pinned else {CONTAINERD_OPTION: version}
+        options = {} if version == pinned else {VARIABLES[CONTAINERD]: version}
         command = Playbook("upgrade_containerd", **options)
         steps.append(
             Manual(f"install containerd {version} with the package manager") if version.endswith(".x") else command

@@ -18,16 +18,16 @@ from ..operation.rolling import OwnPlan, plan_roll
 from ..operation.schedule import Roll, Work
 from ..operation.snapshot import ETCD
 from ..releases import version_skew as skew
-from ..releases.versions import component
+from ..releases.chosen_versions import chosen_release
 from ..site import maintenance as parts
 
 # For the estimate: the restart of one member, until it is healthy again.
 MEMBER_SECONDS = 30
 
 
-def plan_etcd_upgrade(snapshot: Snapshot, options: RollOptions, kube_version: str) -> OperationPlan:
+def plan_etcd_upgrade(snapshot: Snapshot, options: RollOptions, kube_version: str, chosen: str = "") -> OperationPlan:
     """The running versions show what is done, so a member that is up to date is never taken out of service."""
-    target = component(kube_version, "etcd")
+    target = chosen_release(kube_version, {"etcd": chosen}).etcd
     outdated = {member.name for member in snapshot.etcd.members if member.version != target}
     work = Work(
         noun="upgrade",

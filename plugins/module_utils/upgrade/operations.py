@@ -7,21 +7,25 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
-from typing import ClassVar
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any, ClassVar
 
-from ..common.findings import Finding, fatal
+from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, NextStep, Playbook, Rerun, SetVariable
 from ..common.text_tables import host_list
 from ..common.unchecked import mapping
-from ..common.version import known_version, parse_version
+from ..common.version import Version, known_version, parse_version
 from ..operation.checks import Snapshot
 from ..operation.order import RollOptions
 from ..operation.snapshot import CONTROL_PLANE, Machine
-from ..releases.versions import component, containerd_for
+from ..releases.chosen_versions import CONTAINERD, RUNC, VARIABLES, Chosen, chosen_release
+from ..releases.versions import component
 from . import containerd
 from .addons import addon_findings
 from .order import RESTART, RUNTIME, UpgradeOrder, UpgradeTarget
+
+RUNTIME_BINARIES = {CONTAINERD: ("containerd", "containerd-shim-runc-v2", "ctr"), RUNC: ("runc",)}
 
 
 @dataclass(frozen=True)
@@ -56,6 +60,10 @@ class NodeOperation(ABC):
     @property
     def containerd_target(self) -> str:
         return ""
+
+    def inputs(self, _machine: Machine) -> dict[str, Any]:
+        """The values that only this operation's tasks need on a node."""
+        return {}
 
 
 @dataclass(frozen=True)
@@ -105,43 +113,86 @@ class RollingRestart(NodeOperation):
 
 @dataclass(frozen=True)
 class ContainerdUpgrade(NodeOperation):
-    # The version to install, or "" for the one that is pinned for `version`.
-    containerd: str = ""
+    chosen: Chosen = field(default_factory=dict)
     # For the released step upgrade_plan, which names the nodes. None means the outdated ones.
     nodes: Sequence[str] | None = None
     # The hosts whose inventory sets containerd_restrict_oom_score_adj.
     restricts_oom_score: Collection[str] = ()
+    # The components whose version the operator has typed for this run. Only these can replace a newer version.
+    typed: Collection[str] = ()
 
     NAME = "containerd"
     STEP = RUNTIME
     RUNS_KUBEADM = False
 
+    @cached_property
+    def targets(self) -> dict[str, Version]:
+        release = chosen_release(self.version, self.chosen)
+        return {CONTAINERD: parse_version(release.containerd), RUNC: parse_version(release.runc)}
+
     @property
     def containerd_target(self) -> str:
-        return containerd_for(self.version, self.containerd)
+        return str(self.targets[CONTAINERD])
 
     def title(self, _running: str, _target: UpgradeTarget) -> str:
-        return f"Upgrade containerd to {self.containerd_target}"
+        return f"Upgrade containerd to {self.targets[CONTAINERD]} and runc to {self.targets[RUNC]}"
 
     def restarts(self, snapshot: Snapshot) -> Collection[str]:
         if self.nodes is not None:
             return self.nodes
         return [machine.name for machine in snapshot.nodes if machine.report and self._is_outdated(machine)]
 
+    def _keeps(self, machine: Machine, name: str) -> bool:
+        return containerd.is_kept(name, _installed(machine, name), self.targets[name], may_roll_back=name in self.typed)
+
     def _is_outdated(self, machine: Machine) -> bool:
-        installed = known_version(machine.facts.kubernetes.containerd_version)
+        # A runc that reports no version may be a deliberate wrapper, so it is no reason to drain a node.
+        if _installed(machine, RUNC) not in (None, self.targets[RUNC]) and not self._keeps(machine, RUNC):
+            return True
         running = machine.node.runtime if machine.node else ""
-        return containerd.needs_upgrade(installed, parse_version(self.containerd_target), running)
+        return containerd.needs_upgrade(
+            _installed(machine, CONTAINERD), self.targets[CONTAINERD], running, may_roll_back=CONTAINERD in self.typed
+        )
+
+    def inputs(self, machine: Machine) -> dict[str, Any]:
+        changed = [name for name in self.targets if not self._keeps(machine, name)]
+        return {
+            "versions": {name: str(self.targets[name]) for name in changed},
+            "binaries": [binary for name in changed for binary in RUNTIME_BINARIES[name]],
+        }
 
     def check(self, snapshot: Snapshot, order: UpgradeOrder, _options: RollOptions) -> Iterator[Finding]:
         yield from _check_names(snapshot, self.nodes or ())
         yield from _check_version_stays(snapshot, self.version)
-        target, pinned = parse_version(self.containerd_target), component(self.version, "containerd")
+        pinned = component(self.version, CONTAINERD)
         for name in order.todo:
             kept = (containerd.OOM_SETTING,) if name in self.restricts_oom_score else ()
             runtime = _runtime(snapshot.by_name[name], kept)
-            yield from containerd.check_step(runtime, target, pinned)
+            yield from containerd.check_step(runtime, self.targets[CONTAINERD], pinned)
             yield from containerd.check_settings(runtime)
+        for name in self.targets:
+            yield from self._check_newer_versions(snapshot, order, name)
+
+    def _check_newer_versions(self, snapshot: Snapshot, order: UpgradeOrder, name: str) -> Iterator[Finding]:
+        target = self.targets[name]
+        nodes: dict[Version, list[Machine]] = {}
+        for machine in snapshot.nodes:
+            installed = _installed(machine, name)
+            if installed and installed > target and (self._keeps(machine, name) or machine.name in order.todo):
+                nodes.setdefault(installed, []).append(machine)
+        for installed, machines in nodes.items():
+            hosts = host_list([machine.name for machine in machines])
+            if self._keeps(machines[0], name):
+                step = NextStep(SetVariable(VARIABLES[name], str(installed)), ", so that new nodes get it too")
+                yield warning(hosts, name, f"{name} stays at {installed}, which is newer than {target}", step)
+            else:
+                step = NextStep(f"Remove -e {VARIABLES[name]} unless you want this")
+                yield warning(hosts, name, f"{name} is rolled back from {installed} to {target}", step)
+
+
+def _installed(machine: Machine, name: str) -> Version | None:
+    facts = machine.facts.kubernetes
+    return known_version(facts.runc_version if name == RUNC else facts.containerd_version)
 
 
 def _workers_too_early(control_planes: Collection[str], options: RollOptions) -> Finding:
@@ -157,7 +208,7 @@ def _runtime(machine: Machine, kept_settings: Collection[str] = ()) -> container
     lost = mapping(machine.report.get("upgrade")).get("containerd_lost_settings") or ()
     return containerd.NodeRuntime(
         machine.name,
-        known_version(machine.facts.kubernetes.containerd_version),
+        _installed(machine, CONTAINERD),
         known_version(machine.node.kubelet_version if machine.node else ""),
         tuple(str(name) for name in lost if name not in kept_settings),
     )

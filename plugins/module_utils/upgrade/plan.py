@@ -37,8 +37,9 @@ WORKER_SECONDS, CONTROL_PLANE_SECONDS = 15, 75
 class UpgradeRequest:
     operation: NodeOperation
     options: RollOptions = field(default_factory=RollOptions)
-    # The tag of stacked etcd, or "" for the one that is pinned for the version.
+    # The tag of stacked etcd, and its version if there is no tag. Without either, it gets the pinned version.
     etcd_tag: str = ""
+    etcd_version: str = ""
     image_repository: str = REGISTRY
     allow_deprecated: bool = False
     # The kubeadm preflight checks to ignore.
@@ -51,8 +52,10 @@ class UpgradeRequest:
 def plan_upgrade(snapshot: Snapshot, request: UpgradeRequest) -> OperationPlan:
     operation = request.operation
     external_etcd = not any(ETCD in machine.roles for machine in snapshot.having(CONTROL_PLANE))
-    target = replace(UpgradeTarget.of(operation.version, external_etcd, request.etcd_tag), restart_step=operation.STEP)
-    scope = UpgradeScope(snapshot, nodes_to_upgrade(snapshot, operation.restarts(snapshot)), target)
+    etcd = request.etcd_tag or request.etcd_version
+    target = replace(UpgradeTarget.of(operation.version, external_etcd, etcd), restart_step=operation.STEP)
+    nodes = nodes_to_upgrade(snapshot, operation.restarts(snapshot))
+    scope = UpgradeScope(snapshot, nodes, target, has_etcd_tag=bool(request.etcd_tag))
     due = [snapshot.by_name[node.name] for node in scope.nodes if state_of(node, target) == TODO]
     work = _work(scope, request)
     if snapshot.api.problem:
@@ -174,7 +177,8 @@ class _UpgradePlanner:
         }
 
     def inputs(self) -> dict[str, dict[str, Any]]:
-        return {node.name: {"role": node.role} for node in self.nodes}
+        machines = self.snapshot.by_name
+        return {node.name: {"role": node.role, **self.operation.inputs(machines[node.name])} for node in self.nodes}
 
     def values(self) -> dict[str, Any]:
         order, repository = self.order, self.request.image_repository

@@ -50,6 +50,7 @@ ONE_GROUP_PER_MEMBER = ("encryption_plan", "endpoint_plan", "pod_network_plan", 
 # Old variable of a role, new variable. The lookup `renamed` reads the old one in the default of the new one.
 VARIABLES = {
     "etcd_renew_every": "etcd_renew_all",
+    "kube_bundle_containerd_version": "kube_containerd_version",
     "kube_control_plane_held_pods": "kube_control_plane_static_pods",
     "kube_control_plane_keys_donor": "kube_control_plane_keys_source_host",
     "kube_control_plane_renew_every": "kube_control_plane_renew_all",

@@ -53,6 +53,7 @@ ADDRESS_VARIABLES = ("kube_node_ip", "ansible_host")
 OTHER_ADDRESSES = ("ip", "access_ip")
 CLUSTER_VARIABLES = (
     "kube_version",
+    "kube_etcd_version",
     "kube_vip",
     "kube_api_port",
     "kube_api_bind_port",

@@ -19,6 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.software import HOST_PACKAGES, LB_PACKAGES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources, pod_networks, versions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.chosen_versions import chosen_release
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_archive import (
     MANIFEST,
@@ -85,16 +86,18 @@ class BundleBuilder:
         self.display = display
         self.version, self.arch = str(params["kube_version"]), str(params["arch"])
         self.work = os.path.join(str(params["work"]), f"{self.version}-{self.arch}")
-        containerd = str(params.get("containerd") or "")
+        chosen = {"containerd": params.get("containerd"), **params.get("chosen", {})}
+        etcd = chosen_release(self.version, chosen).etcd
         rows = files_of(
-            self.version, self.arch, ROLES, base=params["base"], checksums=params["checksums"], containerd=containerd
+            self.version, self.arch, ROLES, base=params["base"], checksums=params["checksums"], chosen=chosen
         )
         self.wanted: list[ReleaseFile] = parse_release_files(rows)
         repository = str(params["image_repository"])
         cni = str(params.get("cni") or "flannel")
         # Copy by digest, so that these tags cannot resolve to different images.
         self.pinned = {**pod_networks.images_to_bundle(cni), **catalog.images_to_bundle(params.get("addons"))}
-        plane, node = (versions.images(self.version, of, repository, flannel=cni == "flannel") for of in (True, False))
+        node = versions.images(self.version, False, repository, flannel=cni == "flannel")
+        plane = versions.images(self.version, True, repository, flannel=cni == "flannel", etcd=etcd)
         plane, node = [ref for ref in plane if ref not in node], [*node, *self.pinned]
         self.addons = catalog.chosen(params.get("addons"), for_bundle=True)
         self.sources = {"kube_source_files": params["base"], "kube_source_checksums": params["checksums"]}

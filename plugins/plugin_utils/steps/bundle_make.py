@@ -16,7 +16,8 @@ Options:
     work: Directory for downloaded files. They are reused in the next run.
     base: Base URL of a mirror of the upstream files. If empty, files are downloaded from upstream.
     checksums: SHA-256 checksums by upstream URL. They take precedence over the collection's table.
-    containerd: Version of containerd. If empty, the one that is pinned for `kube_version`.
+    chosen: Versions of `containerd`, `runc` and `etcd`. An empty or missing one selects the pinned version.
+    containerd: Version of containerd, unless `chosen` has one.
     image_repository: Registry for the Kubernetes images.
     cni: The pod network whose images are included, as in `kube_cni`.
     addons: The add-ons whose images, manifests and charts are included, as in `kube_addons`.
@@ -58,6 +59,7 @@ SPEC: dict[str, Any] = {
     "work": {"type": "path", "default": "~/.cache/quorum-kubeadm/bundle-work"},
     "base": {"type": "str", "default": ""},
     "checksums": {"type": "dict", "default": {}},
+    "chosen": {"type": "dict", "default": {}},
     "containerd": {"type": "str", "default": ""},
     "image_repository": {"type": "str", "default": "registry.k8s.io"},
     "cni": {"type": "str", "default": "flannel"},

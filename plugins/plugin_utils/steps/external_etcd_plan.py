@@ -5,6 +5,7 @@
 
 Options:
     version: The Kubernetes version whose etcd every member runs afterwards.
+    etcd: The version to install instead.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.external_et
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import read_snapshot
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 
-SPEC: dict[str, Any] = {"version": {"type": "str", "required": True}}
+SPEC: dict[str, Any] = {"version": {"type": "str", "required": True}, "etcd": {"type": "str", "default": ""}}
 
 
 class Step(OperationStep):
@@ -36,4 +37,5 @@ class Step(OperationStep):
         # This task runs on one host, and the inventory may set the role's variable only for the etcd machines.
         accepting = [task_vars["hostvars"][name].get("etcd_allow_downtime", False) for name in snapshot.etcd_hosts]
         allow_downtime = shared.allow_downtime or all(map(boolean, accepting))
-        return plan_etcd_upgrade(snapshot, replace(shared, allow_downtime=allow_downtime), options["version"])
+        roll_options = replace(shared, allow_downtime=allow_downtime)
+        return plan_etcd_upgrade(snapshot, roll_options, options["version"], options["etcd"] or "")

@@ -8,8 +8,9 @@ Completed work shows in the running versions, so an interrupted run resumes with
 Options:
     operation: The operation to plan.
     version: The Kubernetes version that every node runs afterwards, without `v`.
-    containerd: For `containerd`, the version to install. If empty, the one that is pinned for `version`.
-    etcd_tag: The tag of stacked etcd. If empty, the one that is pinned for `version`.
+    chosen: Versions of `containerd`, `runc` and `etcd`. An empty or missing one selects the pinned version.
+    containerd: Version of containerd, unless `chosen` has one.
+    etcd_tag: The tag of stacked etcd. If empty, it follows from `chosen`.
     image_repository: The repository of the images, as in kubeadm's configuration.
     ignored_checks: The kubeadm preflight checks to ignore.
     allow_deprecated: Continue even if clients still use APIs that `version` has removed.
@@ -27,6 +28,14 @@ from typing import Any
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.chosen_versions import (
+    CONTAINERD,
+    RUNC,
+    VARIABLES,
+    Chosen,
+    check_etcd_tag,
+    chosen_release,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import REGISTRY, parse_kube_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import (
     ContainerdUpgrade,
@@ -37,6 +46,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import UpgradeRequest, plan_upgrade
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import read_snapshot
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import read_extra_variables
 
 SPEC: dict[str, Any] = {
     "operation": {
@@ -45,6 +55,7 @@ SPEC: dict[str, Any] = {
         "choices": [KubernetesUpgrade.NAME, RollingRestart.NAME, ContainerdUpgrade.NAME],
     },
     "version": {"type": "str", "required": True},
+    "chosen": {"type": "dict", "default": {}},
     "containerd": {"type": "str", "default": ""},
     "etcd_tag": {"type": "str", "default": ""},
     "image_repository": {"type": "str", "default": REGISTRY},
@@ -54,6 +65,8 @@ SPEC: dict[str, Any] = {
     "stable_seconds": {"type": "float", "default": UpgradeRequest.stable_seconds},
     "worker_stable_seconds": {"type": "float", "default": UpgradeRequest.worker_stable_seconds},
 }
+# The component that each version option selects, including the deprecated name.
+OPTIONS = {VARIABLES[CONTAINERD]: CONTAINERD, "kube_bundle_containerd_version": CONTAINERD, VARIABLES[RUNC]: RUNC}
 
 
 def restricting_oom_score(hosts: Iterable[str], hostvars: Mapping[str, Any]) -> list[str]:
@@ -66,10 +79,13 @@ class Step(OperationStep):
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         snapshot = read_snapshot(task_vars)
+        chosen = {CONTAINERD: options["containerd"], **options["chosen"]}
+        check_etcd_tag(chosen, options["etcd_tag"])
         request = UpgradeRequest(
-            self._operation(options, snapshot.by_name, task_vars),
+            self._operation(options, chosen, snapshot.by_name, task_vars),
             self.roll_options(snapshot, task_vars),
             etcd_tag=options["etcd_tag"],
+            etcd_version=chosen_release(options["version"], chosen).etcd,
             image_repository=options["image_repository"],
             allow_deprecated=options["allow_deprecated"],
             ignored_checks=options["ignored_checks"],
@@ -81,12 +97,16 @@ class Step(OperationStep):
         return replace(plan, values={key: value for key, value in plan.values.items() if key != "steps"})
 
     def _operation(
-        self, options: Mapping[str, Any], hosts: Iterable[str], task_vars: Mapping[str, Any]
+        self, options: Mapping[str, Any], chosen: Chosen, hosts: Iterable[str], task_vars: Mapping[str, Any]
     ) -> NodeOperation:
         version = str(parse_kube_version(options["version"]))
         if options["operation"] == RollingRestart.NAME:
             return RollingRestart(version)
         if options["operation"] == ContainerdUpgrade.NAME:
             restricted = restricting_oom_score(hosts, task_vars["hostvars"])
-            return ContainerdUpgrade(version, options["containerd"], restricts_oom_score=restricted)
+            names = read_extra_variables(self._loader).typed
+            typed = {
+                component for variable, component in OPTIONS.items() if variable in names and chosen.get(component)
+            }
+            return ContainerdUpgrade(version, chosen, restricts_oom_score=restricted, typed=typed)
         return KubernetesUpgrade(version, options["allow_unsupported_addons"])

@@ -22,6 +22,7 @@ Options:
     pki_archive: Path of a control plane's decrypted PKI archive on the controller.
     first: The control plane that starts the cluster.
     kube_version: The Kubernetes version of the restored cluster.
+    etcd_version: Its version of etcd, if not the pinned one.
     encryption_at_rest: Whether the API servers use the archive's encryption configuration.
     custom_encryption: Whether the API servers use an encryption configuration that you provide. Its keys are not
         checked.
@@ -44,7 +45,7 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.chosen_versions import chosen_release
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.cluster_plan import (
     ClusterRestoreRequest,
     etcd_machines,
@@ -67,6 +68,7 @@ OPTIONS: dict[str, Any] = {
     "pki_archive": {"type": "path", "required": True},
     "first": {"type": "str", "required": True},
     "kube_version": {"type": "str", "required": True},
+    "etcd_version": {"type": "str", "default": ""},
     "encryption_at_rest": {"type": "bool", "default": True},
     "custom_encryption": {"type": "bool", "default": False},
 }
@@ -88,7 +90,7 @@ def plan(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> dict[str, A
     hosts = restore_hosts({**options, "etcd_register": ""}, hostvars)
     request = ClusterRestoreRequest(
         first=options["first"],
-        etcd_version=component(options["kube_version"], "etcd"),
+        etcd_version=chosen_release(options["kube_version"], {"etcd": options.get("etcd_version")}).etcd,
         encryption_at_rest=options["encryption_at_rest"],
         ignored_keys=tuple(as_names(options["ignore_keys"])),
         confirmation=options["acknowledge"],

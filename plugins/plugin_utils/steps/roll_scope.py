@@ -33,7 +33,7 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_choice import best_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import known_version, parse_version
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import containerd_for
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.chosen_versions import CONTAINERD, chosen_release
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.containerd import needs_upgrade
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
@@ -61,14 +61,17 @@ def _nodes_to_restart(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -
         named = options["restart_nodes"]
         return nodes if named is None else as_names(named) or [""]
     if options["operation"] == "containerd":
-        target = parse_version(containerd_for(options["version"], options["containerd"]))
+        target = parse_version(chosen_release(options["version"], {CONTAINERD: options["containerd"]}).containerd)
         runtimes = {node["name"]: node.get("runtime") or "" for node in options["nodes"]}
         return [
             name
             for name in nodes
             if (facts := _facts(name, hostvars))
             and needs_upgrade(
-                known_version(facts["kubernetes"].get("containerd_version")), target, runtimes.get(name, "")
+                known_version(facts["kubernetes"].get("containerd_version")),
+                target,
+                runtimes.get(name, ""),
+                may_roll_back=bool(options["containerd"]),
             )
         ]
     return []

@@ -37,6 +37,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import (
     parse_settings,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.chosen_versions import ETCD_TAG
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import exposure
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
@@ -46,6 +47,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.status.overview imp
     summarize,
     with_proxy_line,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.status.updates import find_updates, updates_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.causes import causes_first, problems
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import HostResults
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
@@ -150,11 +152,12 @@ def diagnose(
     return causes_first(rows), notes
 
 
-def problems_text(rows: Sequence[Mapping[str, Any]], notes: Sequence[str]) -> str:
+def problems_text(rows: Sequence[Mapping[str, Any]], notes: Sequence[str], urgent_updates: int = 0) -> str:
+    urgent = f", {counted(urgent_updates, 'urgent update')}" if urgent_updates else ""
     if not rows:
-        return "\n".join([*(f"note: {note}" for note in notes), "status: no problems found"])
+        return "\n".join([*(f"note: {note}" for note in notes), f"status: no problems found{urgent}"])
     counts = verify_table.counts(rows)
-    verdict = f"status: {counted(counts['fail'], 'failure')}, {counted(counts['warn'], 'warning')}"
+    verdict = f"status: {counted(counts['fail'], 'failure')}, {counted(counts['warn'], 'warning')}{urgent}"
     more = f". The first {PROBLEMS_SHOWN} are shown, and verify lists all" if len(rows) > PROBLEMS_SHOWN else ""
     return verify_table.table(rows[:PROBLEMS_SHOWN], notes, verdict + more)
 
@@ -182,6 +185,9 @@ class Step(PlanAction):
         summary = summarize(hosts, nodes, etcd, rows, expiry=expiry, backup=backup_line(layout, nodes, hostvars))
         if layout.get("local_proxy_url"):
             summary = with_proxy_line(summary, rows, has_vip=bool(options["vip"]))
+        today = datetime.now(timezone.utc).date()
+        has_etcd_tag = any(hostvars[name].get(ETCD_TAG) for name in layout["control_planes"])
+        updates = find_updates(nodes, etcd, today, external_etcd=bool(machines), has_etcd_tag=has_etcd_tag)
         status = {
             "collection_version": collection_version(),
             "cluster": options["cluster_name"],
@@ -189,11 +195,13 @@ class Step(PlanAction):
             "ok": not any(row["status"] == "fail" for row in rows),
             "summary": summary,
             "hosts": [asdict(host) for host in hosts],
+            "updates": updates,
             "problems": current,
             "notes": notes,
         }
         document = self.messages.complete({"status": status})
-        text = "\n".join([*screen(status), "", problems_text(current, notes)])
+        urgent = sum(entry["urgent"] for entry in updates["behind"])
+        text = "\n".join([*screen(status), "", *updates_text(updates), "", problems_text(current, notes, urgent)])
         as_json = options["output"] == "json"
         self.messages.display(verify_table.one_line(document) if as_json else CONTROL_CHARACTERS.sub("", text))
         if options["output_file"]:

@@ -139,7 +139,7 @@ def operation_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Nod
     version = str(parse_kube_version(options["version"]))
     if options["runtime_only"]:
         restricted = restricting_oom_score([*options["control_planes"], *options["workers"]], hostvars)
-        return ContainerdUpgrade(version, options["containerd"], options["restart"], restricted)
+        return ContainerdUpgrade(version, {"containerd": options["containerd"]}, options["restart"], restricted)
     if options["settings_only"]:
         return RollingRestart(version, options["restart"])
     return KubernetesUpgrade(version, options["allow_unsupported_addons"])

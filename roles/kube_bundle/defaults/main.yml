@@ -1,6 +1,5 @@
 ---
 kube_bundle_roles: [worker]
-kube_bundle_containerd_version: ""
 kube_bundle_file: ""
 kube_bundle_key: ""
 kube_bundle_share: false

@@ -39,10 +39,6 @@ argument_specs:
         type: str
         required: true
         choices: [Debian, RedHat]
-      kube_bundle_containerd_version: &containerd_version
-        description: Version of containerd, for an intermediate upgrade step. If empty, the one pinned for C(kube_version).
-        type: str
-        default: ""
       kube_source:
         description: Shared variable. See the C(kube_inputs) role.
         type: str
@@ -125,7 +121,6 @@ argument_specs:
         description: Only list the bundle's contents, with sizes and checksums.
         type: bool
         default: false
-      kube_bundle_containerd_version: *containerd_version
       kube_bundle_skopeo_options:
         description: Additional options for C(skopeo), such as V(--authfile=/path).
         type: list

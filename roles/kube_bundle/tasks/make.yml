@@ -10,7 +10,7 @@
       base: "{{ kube_source_files }}"
       checksums: "{{ kube_source_checksums }}"
       image_repository: "{{ kube_image_repository }}"
-      containerd: "{{ kube_bundle_containerd_version }}"
+      chosen: "{{ __kube_chosen_versions }}"
       cni: "{{ kube_cni }}"
       addons: "{{ kube_addons }}"
       skopeo_options: "{{ kube_bundle_skopeo_options | quorum.kubeadm.as_list }}"

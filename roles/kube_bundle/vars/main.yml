@@ -8,7 +8,7 @@ __kube_bundle_downloads: >-
      | quorum.kubeadm.release_downloads(kube_bundle_arch, kube_bundle_roles | quorum.kubeadm.as_list,
                                                      packaged=kube_source_packages | bool, base=kube_source_files,
                                                      checksums=kube_source_checksums | quorum.kubeadm.as_dict,
-                                                     family=kube_bundle_os_family, containerd=kube_bundle_containerd_version) }}
+                                                     family=kube_bundle_os_family, chosen=__kube_chosen_versions) }}
 __kube_bundle_proxy: >-
   {{ (kube_source_proxy | quorum.kubeadm.source_proxy({
         'urls': [kube_source_files, kube_source_repository],

@@ -27,7 +27,7 @@ kube_control_plane_eviction_guard_seconds: 3600
 kube_control_plane_restores: false
 kube_control_plane_kubelet_config: {}
 kube_control_plane_kube_proxy_config: {}
-kube_control_plane_etcd_image_tag: "{{ kube_version | quorum.kubeadm.release_component('etcd') }}-0"
+kube_control_plane_etcd_image_tag: "{{ kube_version | quorum.kubeadm.release_component('etcd', kube_etcd_version) }}-0"
 kube_control_plane_etcd_cert_sans: []
 kube_control_plane_etcd_endpoints: []
 kube_control_plane_etcd_external: {}

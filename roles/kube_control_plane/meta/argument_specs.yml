@@ -141,7 +141,7 @@ argument_specs:
       kube_control_plane_etcd_image_tag:
         description: Image tag for stacked etcd.
         type: str
-        default: "{{ kube_version | quorum.kubeadm.release_component('etcd') }}-0"
+        default: "{{ kube_version | quorum.kubeadm.release_component('etcd', kube_etcd_version) }}-0"
       kube_control_plane_etcd_endpoints:
         description: Set by the playbooks. Client URLs of the machines in the group C(etcd). Empty when etcd runs on the control planes.
         type: list

@@ -13,6 +13,24 @@ argument_specs:
             the backup's, and C(upgrade) and C(upgrade_etcd) require this variable.
         type: str
         default: 1.37.3
+      kube_containerd_version:
+        description:
+          - Version of containerd, if not the one pinned for O(kube_version). New nodes get it, and C(upgrade_containerd) applies it
+            to the others.
+        type: str
+        default: "{{ lookup('quorum.kubeadm.renamed', 'kube_bundle_containerd_version', default='') }}"
+      kube_runc_version:
+        description:
+          - Version of runc, if not the one pinned for O(kube_version). New nodes get it, and C(upgrade_containerd) applies it to the
+            others.
+        type: str
+        default: ""
+      kube_etcd_version:
+        description:
+          - Version of etcd, if not the one pinned for O(kube_version). C(upgrade) applies it to stacked members, and C(upgrade_etcd)
+            to external ones.
+        type: str
+        default: ""
       kube_cluster_name:
         description: Name in the kubeconfig and in kubeadm's configuration.
         type: str

@@ -6,6 +6,11 @@
       members: "{{ kube_preflight_groups }}"
       cluster:
         kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
+        kube_containerd_version: "{{ kube_containerd_version }}"
+        kube_runc_version: "{{ kube_runc_version }}"
+        kube_etcd_version: "{{ kube_etcd_version }}"
+        # hostvars excludes the role's default.
+        kube_control_plane_etcd_image_tag: "{{ hostvars[inventory_hostname].kube_control_plane_etcd_image_tag | default('') }}"
         kube_vip: "{{ kube_vip | default('') }}"
         kube_vip_interface: "{{ kube_vip_interface }}"
         kube_api_port: "{{ kube_api_port }}"

@@ -18,7 +18,7 @@ from lab import faults, nodes, quick_start, version, vmimage
 from lab.releases import RELINKED
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
-from tests.faults.first_use import cloud_kubelets, cloud_vms
+from tests.faults.first_use import cloud_kubelets, cloud_patches, cloud_vms
 from tests.faults.first_use.cloud_stranger import CLOSED, NODE, PUBLISHED, unless_reaches
 from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
@@ -44,6 +44,13 @@ ip rule add to {controller} ipproto tcp blackhole &&
 ip link add lan0 up type bridge && ip address add 192.168.77.{number}/24 dev lan0
 """
 FILTER = "table netdev provider {{ chain rules {{ type filter hook ingress device eth0 priority 0; {}; }}; }}"
+# The collection's defaults for the protections that init turns on.
+UNPROTECTED = {
+    "kube_host_packet_filter": False,
+    "kube_kubelet_serving_certificates": False,
+    "kube_control_plane_authentication": {},
+    "kube_control_plane_pod_security": {},
+}
 POLICY = {
     "apiVersion": "networking.k8s.io/v1",
     "kind": "NetworkPolicy",
@@ -226,11 +233,23 @@ class CloudCampaign:
     def with_vip(self) -> str:
         self.recreate(PLANES)
         self.init("-e", f"kube_vip={self.settings.vip}")
-        run = self.play("site")
+        run = self.play("site", "-e", json.dumps(UNPROTECTED))
         return (
             problem_of(run)
             or lacks(run.text, "through a local proxy")
             or lacks(self.kubectl("cluster-info"), f"running at https://{self.settings.vip}:8443")
+        )
+
+    def protect_later(self) -> str:
+        """The steps of docs/certificates.md. The first restart also applies the API servers' other settings."""
+        unverified = {"kube_control_plane_api_server_args": {"kubelet-certificate-authority": ""}}
+        return (
+            problem_of(self.play("rolling_restart", "-e", json.dumps(unverified)))
+            or problem_of(self.play("rolling_restart", "-e", "roll_only=kube_control_plane"))
+            or problem_of(self.play("site"))
+            or cloud_kubelets.kubelets_are_verified(self.site, workers=())
+            or self.api_defaults()
+            or lacks(self.site.on(NODE, "nft", "list", "tables"), "quorum-kubeadm-filter")
         )
 
 
@@ -255,8 +274,9 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
         ("the ports stay closed after `upgrade`", campaign.upgrade),
         ("`reset` removes the filter", campaign.reset),
         ("`init` adds a VIP to the local proxies", campaign.with_vip),
+        ("that cluster, built without `init`'s protections, turns them on while it runs", campaign.protect_later),
     ]
-    return numbered_steps.run(site, {1: steps, 20: cloud_vms.steps(campaign)}, only)
+    return numbered_steps.run(site, {1: steps, 17: cloud_patches.steps(campaign), 21: cloud_vms.steps(campaign)}, only)
 
 
 def section(data: report_rows.Run) -> list[str]:

@@ -8,13 +8,14 @@ from __future__ import annotations
 import base64
 import ipaddress
 import json
-import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from cryptography import x509
 
 from lab import quick_start
+from lab.errors import LabError
+from lab.shell import wait_for
 from tests.csr_maker import CsrCase, subject_of
 from tests.e2e.support import Site
 
@@ -37,11 +38,10 @@ def kubectl(site: Site, words: str) -> str:
 
 
 def becomes_true(condition: Callable[[], object], seconds: float) -> bool:
-    deadline = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(1)
+    try:
+        wait_for("the condition", lambda: bool(condition()), seconds, pause=1)
+    except LabError:
+        return False
     return True
 
 
@@ -76,11 +76,11 @@ def run_timer(site: Site) -> str:
     return shell(site, PLANE, f"systemctl start {UNIT} 2>/dev/null; systemctl show {UNIT} -P Result")
 
 
-def kubelets_are_verified(site: Site) -> str:
+def kubelets_are_verified(site: Site, workers: Sequence[str] = (WORKER,)) -> str:
     for name in quick_start.MACHINES:
         if FLAG not in shell(site, name, "pgrep -ax kube-apiserver"):
             return f"the API server of {name} does not run with {FLAG}"
-    return "".join(logs_problem(site, name) for name in (*quick_start.MACHINES, WORKER))
+    return "".join(logs_problem(site, name) for name in (*quick_start.MACHINES, *workers))
 
 
 def timer_approves_only_known_addresses(site: Site) -> str:

@@ -195,11 +195,22 @@ def test_containerd_1_7_is_upgraded_through_the_long_term_release(plays: Rehears
     for name, answer in plays.answers["node_info"].items():
         answer["node"]["kubernetes"]["containerd_version"] = "1.7.24" if name == "w1" else component(OLD, "containerd")
     assert plays.play("upgrade_containerd") != 0, plays.output
-    assert "kube_bundle_containerd_version=2.3.7" in plays.output
+    assert "kube_containerd_version=2.3.7" in plays.output
     assert not plays.of("bundle_files")
     assert plays.play("upgrade_containerd", "-e", "kube_bundle_containerd_version=2.3.7") == 0, plays.output
     assert [call.host for call in plays.of("bundle_files")] == ["w1", "w1"]
-    assert plays.of("bundle_files")[0].arguments["containerd"] == "2.3.7"
+    assert plays.of("bundle_files")[0].arguments["versions"]["containerd"] == "2.3.7"
+
+
+@pytest.mark.parametrize("is_typed", [True, False])
+def test_only_a_typed_version_rolls_runc_back(plays: Rehearsal, is_typed: bool) -> None:
+    plays.variables |= {"kube_version": OLD, "kube_runc_version": "1.5.3"}
+    plays.answers["bundle_files"] = {"*": {"installed": ["runc"]}}
+    for name, answer in plays.answers["node_info"].items():
+        versions = {"containerd_version": component(OLD, "containerd"), "runc_version": "1.5.3"}
+        answer["node"]["kubernetes"] |= versions | ({"runc_version": "1.5.4"} if name == "w1" else {})
+    assert plays.play("upgrade_containerd", *(("-e", "kube_runc_version=1.5.3") if is_typed else ())) == 0, plays.output
+    assert {call.host for call in plays.of("bundle_files")} == ({"w1"} if is_typed else set())
 
 
 def test_an_unsupported_addon_stops_the_upgrade_before_any_change(plays: Rehearsal) -> None:

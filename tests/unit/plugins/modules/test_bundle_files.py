@@ -14,7 +14,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import BUNDLE_STATE, VERSION_CACHE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import (
     install_bundle,
-    runs_other_containerd,
+    kept_runtime,
 )
 from tests.unit.plugins.module_utils.bundle_fixture import SOURCE, sha, write_bundle
 from tests.unit.plugins.module_utils.fake_host import FakeHost, tree
@@ -49,7 +49,7 @@ def test_a_bundle_with_another_containerd_than_the_planned_one_is_refused(tmp_pa
     write_bundle(host)
     path = Path(host.real(f"{SOURCE}/manifest.json"))
     path.write_text(json.dumps({**json.loads(path.read_text()), "versions": {"containerd": "2.4.2"}}))
-    with pytest.raises(InputError, match=r"kube_bundle_containerd_version=2\.3\.7"):
+    with pytest.raises(InputError, match=r"kube_containerd_version=2\.3\.7"):
         install_bundle(host, {**PARAMS, "containerd": "2.3.7"}, effects=True)
     assert not host.exists("/usr/bin/kubelet")
     assert install_bundle(host, {**PARAMS, "containerd": "2.4.2"}, effects=True)["changed"]
@@ -62,7 +62,41 @@ def test_a_node_keeps_a_containerd_1_that_a_package_has_installed(tmp_path: Path
     versions = FileCache(host, VERSION_CACHE)
     versions.put("/usr/bin/containerd", version="1.7.28")
     versions.save()
-    assert runs_other_containerd(host, FileCache(host, BUNDLE_STATE), "2.4.2")
+    assert "containerd" in kept_runtime(host, FileCache(host, BUNDLE_STATE), {"containerd": "2.4.2"})
+
+
+def test_a_bundle_without_the_chosen_etcd_is_refused(tmp_path: Path) -> None:
+    host = FakeHost(tmp_path)
+    write_bundle(host)
+    with pytest.raises(InputError, match=r"does not have etcd 3\.6\.18.*-e kube_etcd_version=3\.6\.18"):
+        install_bundle(host, {**PARAMS, "only": [], "versions": {"etcd": "v3.6.18", "runc": ""}}, effects=False)
+    assert install_bundle(host, {**PARAMS, "versions": {"etcd": "v3.6.16", "runc": ""}}, effects=True)["changed"]
+
+
+@pytest.mark.parametrize(
+    ("containerd", "runc", "is_joined", "kept"),
+    [
+        ("2.4.2", "1.5.2", True, ()),
+        ("2.4.2", "1.5.1", True, ("runc",)),
+        ("2.4.2", "1.5.4", True, ("runc",)),
+        ("2.4.3", "1.5.2", True, ("containerd", "containerd-shim-runc-v2", "ctr", "runc")),
+        ("2.4.3", "1.5.4", False, ()),
+        ("2.4.2", None, True, ()),
+    ],
+)
+def test_site_leaves_another_version_of_the_runtime_to_upgrade_containerd(
+    tmp_path: Path, containerd: str, runc: str | None, is_joined: bool, kept: tuple[str, ...]
+) -> None:
+    host = FakeHost(tmp_path)
+    if is_joined:
+        host.write("/etc/kubernetes/kubelet.conf", "")
+    versions = FileCache(host, VERSION_CACHE)
+    for name, version in (("containerd", containerd), ("runc", runc)):
+        if version:
+            host.write(f"/usr/bin/{name}", "")
+            versions.put(f"/usr/bin/{name}", version=version)
+    versions.save()
+    assert kept_runtime(host, FileCache(host, BUNDLE_STATE), {"containerd": "2.4.2", "runc": "1.5.2"}) == kept
 
 
 def test_a_worker_gets_no_etcdctl(tmp_path: Path) -> None:

@@ -15,7 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.steps impo
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache import FileCache
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import BUNDLE_STATE
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import runs_other_containerd
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import kept_runtime
 from tests.unit.doubles.api import FakeApi
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok, tree
 
@@ -62,7 +62,7 @@ def test_each_state_follows_the_last_and_is_reached_once(node: Any) -> None:
 
 def test_containerd_keeps_its_version_and_its_package_is_held(node: Any) -> None:
     node.reach("started", effects=True)
-    assert runs_other_containerd(node.host, FileCache(node.host, BUNDLE_STATE), "2.4.2")
+    assert "containerd" in kept_runtime(node.host, FileCache(node.host, BUNDLE_STATE), {"containerd": "2.4.2"})
     assert "apt-mark hold containerd.io" in node.host.commands()
 
 

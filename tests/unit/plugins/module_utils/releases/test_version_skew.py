@@ -107,7 +107,7 @@ def test_a_pre_release_is_older_than_its_release_and_has_a_warning() -> None:
     assert "cannot be downgraded" in skew.upgrade(final, preview).reason
     assert skew.site(preview, final).path[0].endswith(str(skew.upgrade_command("1.38.0")))
     (warning,) = skew.preview(preview)
-    assert (warning.level, skew.preview(final)) == ("warning", [])
+    assert (warning.level, skew.preview(parse_version("1.37.9"))) == ("warning", [])
 
 
 def test_site_says_how_to_stay_and_how_to_upgrade() -> None:

@@ -44,7 +44,7 @@ def test_newest_patch_belongs_to_its_series() -> None:
 
 
 def test_unknown_release_names_the_supported_ones() -> None:
-    with pytest.raises(InputError, match=r"1\.34, 1\.35, 1\.36"):
+    with pytest.raises(InputError, match=r"A running cluster needs 1\.32 or newer"):
         versions.release_for("1.31.1")
 
 

@@ -137,7 +137,7 @@ def test_an_upgrade_needs_the_containerd_of_the_target() -> None:
     assert found.found == "containerd 1.7.24 is too old for Kubernetes 1.34.4, which needs 1.7.28 or newer"
     assert (found.level, found.next_step) == (FATAL, f"Upgrade containerd first: {UPGRADE_CONTAINERD}")
     (found,) = findings("1.35.4", KubernetesUpgrade("1.36.3"), "1.7.28")
-    assert found.next_step.endswith(f"-e kube_bundle_containerd_version=2.3.7, then {UPGRADE_CONTAINERD}")
+    assert found.next_step.endswith(f"-e kube_containerd_version=2.3.7, then {UPGRADE_CONTAINERD}")
 
 
 def test_a_patch_release_and_a_restart_accept_any_containerd() -> None:
@@ -164,12 +164,11 @@ def test_upgrade_containerd_ignores_an_outdated_etcd(outdated: bool) -> None:
 
 def test_upgrade_containerd_skips_no_step() -> None:
     assert runtime_findings("1.33.4", "1.7.24") == []
-    assert runtime_findings("1.34.4", "1.7.24", containerd="2.3.7") == []
+    assert runtime_findings("1.34.4", "1.7.24", chosen={"containerd": "2.3.7"}) == []
     (found,) = runtime_findings("1.34.4", "1.7.24")
     assert (found.level, found.next_step) == (
         FATAL,
-        f"Upgrade 2.3.7 -> 2.4.2: {UPGRADE_CONTAINERD} -e kube_bundle_containerd_version=2.3.7, then "
-        f"{UPGRADE_CONTAINERD}",
+        f"Upgrade 2.3.7 -> 2.4.2: {UPGRADE_CONTAINERD} -e kube_containerd_version=2.3.7, then {UPGRADE_CONTAINERD}",
     )
     assert [one.level for one in runtime_findings("1.34.4", None)] == [WARNING]
 
@@ -183,12 +182,12 @@ def test_upgrade_containerd_names_the_settings_that_it_would_lose() -> None:
 
 
 def test_the_chosen_containerd_is_downloaded() -> None:
-    rows = files_of("1.34.4", "amd64", ("worker",), containerd="2.3.7")
+    rows = files_of("1.34.4", "amd64", ("worker",), chosen={"containerd": "2.3.7"})
     (row,) = (row for row in rows if row["component"] == "containerd")
     assert (row["version"], row["urls"][0].rpartition("/")[2]) == ("2.3.7", "containerd-2.3.7-linux-amd64.tar.gz")
 
 
 @pytest.mark.parametrize("chosen", ["1.7.28", "2.0.5", "9.0.0", "latest"])
 def test_a_containerd_that_the_collection_cannot_configure_is_refused(chosen: str) -> None:
-    with pytest.raises(InputError, match="kube_bundle_containerd_version"):
-        versions.containerd_for("1.34.4", chosen)
+    with pytest.raises(InputError, match="kube_containerd_version"):
+        files_of("1.34.4", "amd64", ("worker",), chosen={"containerd": chosen})
