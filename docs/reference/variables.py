@@ -50,7 +50,6 @@ RUN_OPTIONS = {
 }
 # The page describes these defaults, which are Jinja expressions, in words.
 DERIVED = {
-    "kube_containerd_version": '`""`',
     "kube_control_plane_endpoint": "`kube_vip` and `kube_api_port`",
     "kube_kubeconfig": "`.kube/config` in the inventory directory, or `.kube/prod.config` next to `prod.yml`",
     "kube_node_ip": "`ansible_host`, or detected",

@@ -11,6 +11,7 @@ import pytest
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import old_names, step_action
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.specs import all_playbook_options
 from tests.consistency.repo import RENAMED, ROLES, ROOT, STEPS, call, defaults_file, load, options, specs, tasks, where
 from tests.consistency.test_plugins import constants
 
@@ -78,7 +79,9 @@ def test_no_task_uses_an_old_name() -> None:
 
 
 def test_no_text_uses_an_old_variable() -> None:
-    old = re.compile(rf"\b({'|'.join(old_names.VARIABLES)})\b")
+    # A variable that was also a playbook's option stays listed there, as an alias.
+    names = old_names.VARIABLES.keys() - all_playbook_options()
+    old = re.compile(rf"\b({'|'.join(names)})\b")
     read = {defaults_file(role) for role in ROLES}
     assert not [(where(path), old.findall(path.read_text())) for path in TEXTS
                 if path not in read and old.search(path.read_text())]  # fmt: skip

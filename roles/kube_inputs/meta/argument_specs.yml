@@ -18,7 +18,7 @@ argument_specs:
           - Version of containerd, if not the one pinned for O(kube_version). New nodes get it, and C(upgrade_containerd) applies it
             to the others.
         type: str
-        default: "{{ lookup('quorum.kubeadm.renamed', 'kube_bundle_containerd_version', default='') }}"
+        default: ""
       kube_runc_version:
         description:
           - Version of runc, if not the one pinned for O(kube_version). New nodes get it, and C(upgrade_containerd) applies it to the

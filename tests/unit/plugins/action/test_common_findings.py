@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 import pytest
+from ansible.parsing.dataloader import DataLoader
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation import rolling
@@ -96,6 +97,7 @@ class Cluster:
         name, arguments = STEPS[playbook]
         module = importlib.import_module(f"ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.{name}")
         step = object.__new__(module.Step)
+        step._loader = DataLoader()
         step.option = lambda option, _task_vars: options.get(option)
         defaults = {key: option.get("default") for key, option in module.SPEC.items()}
         plan: OperationPlan = step.plan_operation(defaults | arguments, self.task_vars(playbook))

@@ -26,7 +26,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_value
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.variable_places import VariablePlaces
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_arguments
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import cluster_layout
-from tests.consistency.repo import ROOT, load
+from tests.consistency.repo import ROOT, defaults, load
 from tests.unit.preflight_world import ADDRESSES, blank_node
 
 INVENTORY = """[kube_control_plane]
@@ -43,7 +43,7 @@ lb2 ansible_host=10.0.0.12
 kube_vip=10.0.0.100
 kube_version=1.37.3
 """
-DEFAULTS = load(ROOT / "roles/kube/defaults/main.yml") | load(ROOT / "roles/kube_preflight/defaults/main.yml")
+DEFAULTS = defaults("kube_inputs") | defaults("kube_preflight")
 LAYOUT_TASK = load(ROOT / "playbooks/tasks/cluster/layout.yml")[0]["quorum.kubeadm.step"]
 PLAN_TASK = load(ROOT / "roles/kube_preflight/tasks/plan.yml")[0]["quorum.kubeadm.step"]
 

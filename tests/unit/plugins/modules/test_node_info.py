@@ -27,7 +27,8 @@ KEYS = {
 }  # fmt: skip
 KUBERNETES = {
     "key_marks", "proxied_pods", "second_manifests",
-    "kubelet_version", "kubeadm_version", "containerd_version", "ca_pem", "etcd_ca_pem", "kubelet_conf", "admin_conf",
+    "kubelet_version", "kubeadm_version", "containerd_version", "runc_version",
+    "ca_pem", "etcd_ca_pem", "kubelet_conf", "admin_conf",
     "front_proxy_ca_pem", "endpoint_addresses",
     "bootstrap_conf", "manifests", "marker", "endpoint_change", "etcd_data", "etcd_initial", "etcd_start",
     "etcd_servers", "pods_dir", "ca_rotation", "unfinished", "stopped_pods", "api", "busy",

@@ -167,7 +167,7 @@ def install_runc(host: FakeHost, only: list[str] | None, *, effects: bool = True
     return list(subject.install_bundle(host, params, effects=effects)["steps"])
 
 
-@pytest.mark.parametrize("folder", subject.EARLIER_IN_PATH)
+@pytest.mark.parametrize("folder", ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin"])
 def test_an_upgrade_of_runc_links_the_copy_that_containerd_would_find_first(tmp_path: Path, folder: str) -> None:
     host = FakeHost(tmp_path)
     old = host.write(f"{folder}/runc", b"old")
