@@ -2,9 +2,8 @@
 name: kube-network-policies
 version: 1.1.1
 description: Enforces NetworkPolicies on a cluster with flannel.
-untested: true
 namespace: kube-system
-kubernetes: {oldest: "1.34"}
+kubernetes: {oldest: "1.34", tested: "1.37"}
 kernel_modules: [nfnetlink_queue, nft_queue, nft_ct, nf_conntrack_netlink]
 
 images:

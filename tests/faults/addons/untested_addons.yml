@@ -22,8 +22,6 @@ fluent-bit:
           Host   logs.example.com
   most:
     secrets: {LOKI_PASSWORD: not-a-real-password}
-kube-network-policies:
-  most: {}
 kyverno:
   most: {exempt_namespaces: [legacy]}
   written:
