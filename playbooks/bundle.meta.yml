@@ -58,6 +58,11 @@ argument_specs:
         type: str
         default_text: the one pinned for C(kube_version)
         metavar: VERSION
+      kube_flannel_version:
+        description: Version of flannel to bundle.
+        type: str
+        default_text: the one pinned for C(kube_version)
+        metavar: VERSION
       kube_bundle_list:
         description: Same as C(--check).
         type: bool

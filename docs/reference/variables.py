@@ -154,7 +154,7 @@ GUIDES = {
     "topologies.md#unmanaged-etcd": "kube_control_plane_etcd_external",
     "troubleshooting.md#no-space-in-etcd": "etcd_quota_mib",
     "upgrade.md": "kube_version",
-    "patching.md": "kube_containerd_version kube_runc_version kube_etcd_version",
+    "patching.md": "kube_containerd_version kube_runc_version kube_etcd_version kube_flannel_version",
 }
 # These also show only their first sentence. The rest is background, without a limit or a warning.
 BRIEF = (

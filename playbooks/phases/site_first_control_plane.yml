@@ -129,6 +129,7 @@
     kube_cni_kubeconfig: "{{ __kube_api_kubeconfig }}"
     kube_cni_api_urls: "{{ __cluster.api_urls }}"
     kube_cni_nodes: "{{ __cluster.nodes | length }}"
+    kube_cni_restored: "{{ site_restores | default('') | length > 0 }}"
   roles: [quorum.kubeadm.kube]
   tasks:
     - name: Cluster | Copy the kubeconfig to the controller

@@ -60,14 +60,14 @@ def release_images(
     cni: str = "flannel",
     addons: Any = None,
     *,
-    etcd: object = "",
+    chosen: Chosen | None = None,
 ) -> list[str]:
     """The images for hosts with these roles. Hosts with only external etcd need none."""
     from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog  # noqa: PLC0415 - Ansible imports all filters in every run
 
     if not download_sources.uses_packages(roles):
         return []
-    options = {"flannel": cni == "flannel", "etcd": release_component(kube_version, "etcd", etcd)}
+    options = {"flannel": cni == "flannel", "release": _call(chosen_release, kube_version, chosen)}
     found: list[str] = _call(versions.images, kube_version, "control_plane" in roles, repository, **options)
     return [*found, *pod_networks.images_to_pull(cni), *_call(catalog.images_to_pull, plain(addons))]
 

@@ -21,7 +21,7 @@ DOCUMENTATION:
       type: str
       required: true
     chosen:
-      description: A version of containerd, runc or etcd to return instead, if the collection supports it.
+      description: A version of containerd, runc, etcd or flannel to return instead, if the collection supports it.
       type: str
       default: ""
 

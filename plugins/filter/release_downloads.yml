@@ -46,7 +46,7 @@ DOCUMENTATION:
       type: str
       default: ""
     chosen:
-      description: Versions of C(containerd), C(runc) and C(etcd). An empty or missing one selects the pinned version.
+      description: The versions that replace the pinned ones, by component.
       type: dict
       default: {}
 

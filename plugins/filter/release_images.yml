@@ -32,10 +32,10 @@ DOCUMENTATION:
     addons:
       description: The add-ons, as in C(kube_addons).
       type: raw
-    etcd:
-      description: Version of etcd, as in C(kube_etcd_version).
-      type: str
-      default: ""
+    chosen:
+      description: The versions that replace the pinned ones, by component.
+      type: dict
+      default: {}
 
 EXAMPLES: |
   - name: Release | Show the result

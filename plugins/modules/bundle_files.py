@@ -40,7 +40,7 @@ options:
     type: list
     elements: str
   versions:
-    description: Refuse a bundle that has other versions of C(containerd), C(runc) or C(etcd). Empty values are skipped.
+    description: Refuse a bundle that has other versions of these components. Empty values are skipped.
     type: dict
   containerd:
     description: The same for containerd alone, unless O(versions) has that key.

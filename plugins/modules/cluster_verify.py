@@ -198,6 +198,10 @@ has_addons:
   description: Whether an add-on is installed. Only looked up with O(report_addons=false).
   returned: success
   type: bool
+flannel_version:
+  description: The version of the running flannel. Empty if it is unknown, and unless O(diagnosis=full).
+  returned: success
+  type: str
 seconds:
   description: Seconds until each check passed. Checks that never passed are missing.
   returned: success
@@ -225,6 +229,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, KubeadmError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.network_probes import resolve
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import is_ready
+from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import running_version
+from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import FLANNEL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import (
     causes,
     cluster,
@@ -295,6 +301,13 @@ def check_name(clients: ApiClients, url: str, checks: cluster.ClusterChecks) -> 
     return check_endpoint_name(name, responses, planes)
 
 
+def flannel_version(clients: ApiClients) -> str:
+    try:
+        return running_version(clients.client(), FLANNEL)
+    except (ApiError, UnreachableError):
+        return ""
+
+
 def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
     """Run the checks, and always delete the probe pods."""
     clients = ApiClients(params["kubeconfig"], params["endpoints"] or [params["vip_url"]])
@@ -360,6 +373,7 @@ def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
         "rows": [row.result() for row in rows],
         "nodes": cluster.node_summaries(checks.nodes),
         "has_addons": checks.has_addons,
+        "flannel_version": flannel_version(clients) if is_full and checks.nodes and expected.pod_network else "",
         "seconds": result.seconds,
         "notes": notes,
     }

@@ -31,6 +31,10 @@ options:
     description: The manifest as parsed documents, for hosts without PyYAML.
     type: list
     elements: dict
+  keep_tags:
+    description: If a container of an existing object has the same image with another tag, keep that tag, and warn.
+    type: bool
+    default: false
 attributes:
   check_mode:
     details:
@@ -119,6 +123,7 @@ SPEC: dict[str, Any] = dict(
     manifest={"type": "str"},
     src={"type": "path"},
     objects={"type": "list", "elements": "dict"},
+    keep_tags={"type": "bool", "default": False},
 )
 SOURCES = ["manifest", "src", "objects"]
 RULES: dict[str, Any] = {"required_one_of": [SOURCES], "mutually_exclusive": [SOURCES]}
@@ -135,7 +140,8 @@ def for_host(arguments: dict[str, Any]) -> dict[str, Any]:
 
 def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     objects = read(params)
-    return ManifestRun(open_api(params, dry_run=check_mode), objects, params["timeout"]).apply_all()
+    api = open_api(params, dry_run=check_mode)
+    return ManifestRun(api, objects, params["timeout"], keep_tags=params["keep_tags"]).apply_all()
 
 
 def main() -> None:

@@ -24,6 +24,7 @@ OF_THE_NEXT = {
     "kube_certificate_valid_days",
     "kube_containerd_version",
     "kube_etcd_version",
+    "kube_flannel_version",
     "kube_runc_version",
     "kube_control_plane_coredns_repository",
     "kube_control_plane_encryption_algorithm",

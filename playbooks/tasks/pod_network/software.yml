@@ -13,6 +13,7 @@
     source: "{{ kube_bundle_dir }}"
     kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
     roles: "{{ __cluster.software_roles[inventory_hostname] }}"
+    versions: {flannel: "{{ kube_flannel_version }}"}
     # These are all the binaries in /opt/cni/bin.
     only:
       [bandwidth, bridge, dhcp, firewall, flannel, host-device, host-local, ipvlan, loopback, macvlan, portmap, ptp,

@@ -5,21 +5,29 @@
 
 from __future__ import annotations
 
+from copy import deepcopy
 from typing import Any
 
 from ..common import polling
 from ..errors import ApiError
 from . import manifest
 from .client import FIELD_MANAGER, KubeApi
+from .pod_templates import containers
 
 PAUSE = 0.2
 Object = dict[str, Any]
 
 
+def _repository(image: str) -> str:
+    """A registry's port is not a tag."""
+    path, slash, name = image.partition("@")[0].rpartition("/")
+    return path + slash + name.partition(":")[0]
+
+
 class ManifestRun:
     """Applies the objects one at a time and collects results and diffs."""
 
-    def __init__(self, api: KubeApi, objects: list[Object], timeout: float) -> None:
+    def __init__(self, api: KubeApi, objects: list[Object], timeout: float, *, keep_tags: bool = False) -> None:
         self.api = api
         self.objects = objects
         self.timeout = timeout
@@ -27,6 +35,8 @@ class ManifestRun:
         self.new_namespaces: set[str] = set()
         self.results: list[Object] = []
         self.diff: list[Object] = []
+        self.keep_tags = keep_tags
+        self.warnings: list[str] = []
 
     def apply_all(self) -> Object:
         for obj in self.objects:
@@ -35,7 +45,19 @@ class ManifestRun:
         for obj in self.objects:
             self._apply_one(obj)
         changed = any(result["action"] != "unchanged" for result in self.results)
-        return {"changed": changed, "objects": self.results, "diff": self.diff}
+        result = {"changed": changed, "objects": self.results, "diff": self.diff}
+        return {**result, "warnings": list(dict.fromkeys(self.warnings))} if self.warnings else result
+
+    def _with_running_tags(self, obj: Object, live: Object) -> Object:
+        running = {container.get("name"): str(container.get("image")) for container in containers(live)}
+        obj = deepcopy(obj)
+        for container in containers(obj):
+            wanted = str(container.get("image"))
+            image = running.get(container.get("name"), wanted)
+            if image != wanted and _repository(image) == _repository(wanted):
+                container["image"] = image
+                self.warnings.append(f"{manifest.title(obj)} keeps its image {image} instead of {wanted}")
+        return obj
 
     def _apply_one(self, obj: Object) -> None:
         try:
@@ -64,7 +86,8 @@ class ManifestRun:
         for _attempt in polling.attempts(self.timeout, PAUSE):
             try:
                 before = self.api.find(self.api.resource(obj).path(obj))
-                return before, self.api.apply(obj)
+                wanted = self._with_running_tags(obj, before) if self.keep_tags and before else obj
+                return before, self.api.apply(wanted)
             except ApiError as exc:
                 waiting = manifest.group_kind(obj) in self.new_kinds and not self.api.dry_run
                 if exc.status != 404 or not waiting:

@@ -83,6 +83,12 @@ def _version(daemon: Object) -> str:
     return next((str(version) for version in versions if version), "")
 
 
+def running_version(api: NetworkApi, provider: str) -> str:
+    """Empty if the provider does not run, or its image has no version tag."""
+    namespace, name = DAEMONS[provider]
+    return _version(api.find(f"/apis/apps/v1/namespaces/{namespace}/daemonsets/{name}") or {})
+
+
 def is_inside(address: str, network: str) -> bool:
     try:
         return ipaddress.ip_address(address) in ipaddress.ip_network(network)

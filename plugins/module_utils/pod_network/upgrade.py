@@ -5,10 +5,12 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
+from ..common.next_steps import OR, NextStep, Rerun, SetVariable, UnsetVariable
 from ..common.version import known_version
-from ..errors import RefusedError
+from ..errors import InputError, RefusedError
+from ..releases.chosen_versions import VARIABLES
 from ..releases.pod_networks import RELEASES
 from .flannel import WIREGUARD
 from .running import RunningNetworks
@@ -22,7 +24,7 @@ WIREGUARD_RESTART = "With WireGuard, a node's pods cannot reach other nodes whil
 @dataclass(frozen=True)
 class NetworkUpgrade:
     provider: str
-    # A version is "" if it is unknown. flannel's version comes from its image, which users can override.
+    # A version is "" if it is unknown. flannel's target is also "" if the inventory names another image.
     running: str = ""
     target: str = ""
 
@@ -32,6 +34,8 @@ class NetworkUpgrade:
         title = f"Pod network: {TITLES[self.provider]} {self.running}".rstrip()
         if self.provider == FLANNEL:
             interruption = f" {WIREGUARD_RESTART}" if flannel_backend == WIREGUARD else ""
+            if self.target not in ("", self.running):
+                return f"{title} will be replaced with {self.target}, {WATCHED}.{interruption}"
             return f"{title}. Changes to its manifest are applied {WATCHED}.{interruption}"
         if self.running == self.target:
             return f"{title} is up to date. Changed settings are applied {WATCHED}."
@@ -53,6 +57,28 @@ def plan_network_upgrade(running: RunningNetworks, network: PodNetwork) -> Netwo
     if network.provider in RELEASES:
         _check_versions(running.versions[network.provider], network)
     return NetworkUpgrade(network.provider, running.versions[network.provider], network.version)
+
+
+def plan_flannel_version(plan: NetworkUpgrade, version: str, *, is_chosen: bool, is_typed: bool) -> NetworkUpgrade:
+    """version: "" for a custom image. is_typed: whether it is on the command line, which allows a rollback."""
+    variable = VARIABLES[FLANNEL]
+    if is_chosen and not version:
+        raise InputError(
+            "Two variables select different versions of flannel",
+            where=variable,
+            found="kube_cni_flannel_image names another image",
+            next_step=NextStep(UnsetVariable("kube_cni_flannel_image"), OR, ", or ", UnsetVariable(variable)),
+        )
+    running, target = known_version(plan.running), known_version(version)
+    if running and target and running > target and not is_typed:
+        roll_back = Rerun(**{variable: version})
+        raise RefusedError(
+            "The cluster runs a newer flannel than this run would install",
+            where=variable,
+            found=f"{running} instead of {target}",
+            next_step=NextStep(SetVariable(variable, str(running)), OR, ". To roll back: ", roll_back),
+        )
+    return replace(plan, target=version)
 
 
 def _check_versions(running: str, network: PodNetwork) -> None:

@@ -94,6 +94,18 @@ def older_than_the_cluster(context: PreflightContext) -> Iterator[Finding]:
             yield from (warning(name, CHECK, found, step) for name in joining)
 
 
+def not_applied_yet(context: PreflightContext) -> Iterator[Finding]:
+    for component in (CONTAINERD, RUNC):
+        if not context.release or not context.inputs.source.chosen.get(component):
+            continue
+        chosen = parse_version(getattr(context.release, component))
+        for host, node in context.kubernetes_hosts():
+            installed = _installed(node, component)
+            if context.is_joined(host.name) and installed and installed < chosen:
+                found = f"{VARIABLES[component]} is {chosen}, but this run leaves {component} at {installed}"
+                yield warning(host.name, CHECK, found, NextStep("Run ", Playbook("upgrade_containerd")))
+
+
 def stacked_apparmor_labels(context: PreflightContext) -> Iterator[Finding]:
     """containerd's older AppArmor profile denies signals between the processes of an exec session."""
     if not context.release:
@@ -118,4 +130,10 @@ def stacked_apparmor_labels(context: PreflightContext) -> Iterator[Finding]:
             yield warning(host.name, "apparmor", found, step)
 
 
-CHECKS: tuple[Check, ...] = (valid_versions, urgent_updates, older_than_the_cluster, stacked_apparmor_labels)
+CHECKS: tuple[Check, ...] = (
+    valid_versions,
+    urgent_updates,
+    older_than_the_cluster,
+    not_applied_yet,
+    stacked_apparmor_labels,
+)

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from datetime import date
 
 from ..common.version import Version, parse_version
-from .chosen_versions import CONTAINERD, ETCD, RUNC
+from .chosen_versions import CONTAINERD, ETCD, FLANNEL, RUNC
 from .versions import RELEASES
 
 TABLE_DATE = date(2027, 1, 3)
@@ -20,6 +20,7 @@ NEWEST = {
     ETCD: ("3.5.37", "3.6.18", "3.7.5"),
     CONTAINERD: ("1.7.36", "2.0.15", "2.1.9", "2.2.10", "2.3.9", "2.4.3"),
     RUNC: ("1.3.7", "1.4.5", "1.5.4", "1.6.1"),
+    FLANNEL: ("0.28.11",),
 }
 # The last day of security fixes. Minor versions before the first one that is listed have ended earlier.
 END_OF_LIFE = {

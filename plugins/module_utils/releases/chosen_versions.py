@@ -13,8 +13,13 @@ from ..common.version import known_version, parse_version
 from ..errors import InputError
 from .versions import CONTAINERD_STEPS, RELEASES, ComponentVersions, release_for
 
-CONTAINERD, RUNC, ETCD = "containerd", "runc", "etcd"
-VARIABLES = {CONTAINERD: "kube_containerd_version", RUNC: "kube_runc_version", ETCD: "kube_etcd_version"}
+CONTAINERD, RUNC, ETCD, FLANNEL = "containerd", "runc", "etcd", "flannel"
+VARIABLES = {
+    CONTAINERD: "kube_containerd_version",
+    RUNC: "kube_runc_version",
+    ETCD: "kube_etcd_version",
+    FLANNEL: "kube_flannel_version",
+}
 ETCD_TAG = "kube_control_plane_etcd_image_tag"
 # The value of each component's variable. An empty or missing one selects the pinned version.
 Chosen = Mapping[str, object]

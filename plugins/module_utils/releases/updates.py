@@ -11,7 +11,7 @@ from datetime import date, timedelta
 from ..common.next_steps import NextStep, Playbook, SetVariable, UnsetVariable
 from ..common.version import Version
 from .advisories import KUBERNETES, VULNERABILITIES, end_of_life, newest_patch
-from .chosen_versions import ETCD, ETCD_TAG, VARIABLES, supported_series
+from .chosen_versions import ETCD, ETCD_TAG, FLANNEL, VARIABLES, supported_series
 from .versions import supported
 
 NOTICE = timedelta(days=90)
@@ -48,7 +48,7 @@ class Update:
             return Playbook("upgrade")
         if self.component == ETCD:
             return Playbook("upgrade_etcd" if external_etcd else "upgrade", kube_version=kube_version)
-        return Playbook("upgrade_containerd")
+        return Playbook("upgrade_cni" if self.component == FLANNEL else "upgrade_containerd")
 
 
 def find_update(component: str, version: Version, today: date) -> Update | None:

@@ -214,13 +214,18 @@ def etcd_image_tag(kube_version: str) -> str:
 
 
 def images(
-    kube_version: str, control_plane: bool, repository: str = REGISTRY, *, flannel: bool = True, etcd: str = ""
+    kube_version: str,
+    control_plane: bool,
+    repository: str = REGISTRY,
+    *,
+    flannel: bool = True,
+    release: ComponentVersions | None = None,
 ) -> list[str]:
     """The images that a node needs, with exactly the references that the kubelet uses.
 
-    etcd: its version, or "" for the pinned one. The images of pod networks other than flannel are in pod_networks.py.
+    release: the versions, if not the pinned ones. The images of pod networks other than flannel are in pod_networks.py.
     """
-    release = release_for(kube_version)
+    release = release or release_for(kube_version)
     tag = "v" + kube_version.lstrip("v")
     refs = [
         f"{repository}/kube-proxy:{tag}",
@@ -233,5 +238,5 @@ def images(
     ]
     if control_plane:
         servers = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
-        refs += [f"{repository}/{name}:{tag}" for name in servers] + [f"{repository}/etcd:{etcd or release.etcd}-0"]
+        refs += [f"{repository}/{name}:{tag}" for name in servers] + [f"{repository}/etcd:{release.etcd}-0"]
     return refs

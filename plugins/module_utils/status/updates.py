@@ -16,7 +16,7 @@ from ..common.text_tables import host_list, wrap
 from ..common.unchecked import mapping, rows
 from ..common.version import Version, image_version, known_version
 from ..releases.advisories import KUBERNETES, NEWEST, TABLE_DATE
-from ..releases.chosen_versions import CONTAINERD, ETCD, RUNC
+from ..releases.chosen_versions import CONTAINERD, ETCD, FLANNEL, RUNC
 from ..releases.updates import find_update
 from .overview import WIDTH, Facts
 
@@ -38,11 +38,20 @@ def _running(nodes: Mapping[str, Facts | None], etcd: Facts) -> Iterator[tuple[s
 
 
 def find_updates(
-    nodes: Mapping[str, Facts | None], etcd: Facts, today: date, *, external_etcd: bool, has_etcd_tag: bool
+    nodes: Mapping[str, Facts | None],
+    etcd: Facts,
+    today: date,
+    *,
+    external_etcd: bool,
+    has_etcd_tag: bool,
+    flannel: str = "",
 ) -> dict[str, Any]:
-    """nodes: from node_info. etcd: as etcd_info returns it. Returns `updates` of the JSON document."""
+    """nodes: from node_info. etcd: as etcd_info returns it. flannel: its version, if the collection selects it.
+
+    Returns `updates` of the JSON document.
+    """
     hosts: dict[str, dict[Version, set[str]]] = {component: {} for component in NEWEST}
-    for component, version, host in _running(nodes, etcd):
+    for component, version, host in (*_running(nodes, etcd), (FLANNEL, known_version(flannel), "all nodes")):
         if version:
             hosts[component].setdefault(version, set()).add(host)
     kube_version = str(max(hosts[KUBERNETES], default="VERSION"))

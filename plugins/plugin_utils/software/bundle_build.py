@@ -87,7 +87,7 @@ class BundleBuilder:
         self.version, self.arch = str(params["kube_version"]), str(params["arch"])
         self.work = os.path.join(str(params["work"]), f"{self.version}-{self.arch}")
         chosen = {"containerd": params.get("containerd"), **params.get("chosen", {})}
-        etcd = chosen_release(self.version, chosen).etcd
+        release = chosen_release(self.version, chosen)
         rows = files_of(
             self.version, self.arch, ROLES, base=params["base"], checksums=params["checksums"], chosen=chosen
         )
@@ -96,9 +96,11 @@ class BundleBuilder:
         cni = str(params.get("cni") or "flannel")
         # Copy by digest, so that these tags cannot resolve to different images.
         self.pinned = {**pod_networks.images_to_bundle(cni), **catalog.images_to_bundle(params.get("addons"))}
-        node = versions.images(self.version, False, repository, flannel=cni == "flannel")
-        plane = versions.images(self.version, True, repository, flannel=cni == "flannel", etcd=etcd)
+        node = versions.images(self.version, False, repository, flannel=cni == "flannel", release=release)
+        plane = versions.images(self.version, True, repository, flannel=cni == "flannel", release=release)
         plane, node = [ref for ref in plane if ref not in node], [*node, *self.pinned]
+        # The manifest takes the other versions from the files.
+        self.image_versions = {"flannel": release.flannel} if cni == "flannel" else {}
         self.addons = catalog.chosen(params.get("addons"), for_bundle=True)
         self.sources = {"kube_source_files": params["base"], "kube_source_checksums": params["checksums"]}
         self.images = {"node": (node, NODES), "control-plane": (plane, ["control_plane"])}
@@ -146,6 +148,7 @@ class BundleBuilder:
             download(store, self.opener, missing, DownloadProgress(self.display, sizes))
         manifest = store.manifest(self.wanted, self.version, self.arch)
         store.write(manifest)
+        manifest = {**manifest, "versions": {**manifest["versions"], **self.image_versions}}
         addon_files = upstream_files.copy_to_bundle(self.addons, self.sources, self._path(""), self.opener)
         manifest = {**manifest, "addon_files": addon_files} if addon_files else manifest
         manifest = {**manifest, "images": [self._archive(name) for name in self.images], "packages": packages()}

@@ -16,7 +16,7 @@ Options:
     work: Directory for downloaded files. They are reused in the next run.
     base: Base URL of a mirror of the upstream files. If empty, files are downloaded from upstream.
     checksums: SHA-256 checksums by upstream URL. They take precedence over the collection's table.
-    chosen: Versions of `containerd`, `runc` and `etcd`. An empty or missing one selects the pinned version.
+    chosen: The versions that replace the pinned ones, by component. Empty values are skipped.
     containerd: Version of containerd, unless `chosen` has one.
     image_repository: Registry for the Kubernetes images.
     cni: The pod network whose images are included, as in `kube_cni`.

@@ -8,7 +8,7 @@ Completed work shows in the running versions, so an interrupted run resumes with
 Options:
     operation: The operation to plan.
     version: The Kubernetes version that every node runs afterwards, without `v`.
-    chosen: Versions of `containerd`, `runc` and `etcd`. An empty or missing one selects the pinned version.
+    chosen: The versions that replace the pinned ones, by component. Empty values are skipped.
     containerd: Version of containerd, unless `chosen` has one.
     etcd_tag: The tag of stacked etcd. If empty, it follows from `chosen`.
     image_repository: The repository of the images, as in kubeadm's configuration.

@@ -11,6 +11,8 @@ Options:
     running: `pod_network_info#module:network`.
     variables: The variables of the roles `kube_inputs` and `kube_cni` by name.
     flannel_backend: `kube_cni_flannel_backend`, for `upgrade`.
+    flannel_version: flannel's chosen or pinned version, for `upgrade`. Empty for a custom image.
+    flannel_chosen: Whether `kube_flannel_version` is set.
     control_planes: Names of the control planes, for `migrate`.
     workers: Names of the workers.
     others: The networks and addresses that Cilium's pod CIDR must not overlap, by name.
@@ -32,7 +34,7 @@ Results:
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import asdict
 from typing import Any
 
@@ -53,7 +55,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.setting
     check_watch,
     parse_pod_network,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.upgrade import plan_network_upgrade
+from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.upgrade import (
+    plan_flannel_version,
+    plan_network_upgrade,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.pod_network import check_cpu_levels
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.probe_image import probe_image
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
@@ -61,6 +66,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_result
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.drain_options import drain_warnings
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import read_extra_variables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.pod_network.joined_nodes import joined_nodes
 
@@ -69,6 +75,8 @@ SPEC: dict[str, Any] = {
     "running": {"type": "dict", "required": True},
     "variables": {"type": "dict", "required": True},
     "flannel_backend": {"type": "str", "default": ""},
+    "flannel_version": {"type": "str", "default": ""},
+    "flannel_chosen": {"type": "bool", "default": False},
     "control_planes": {"type": "list", "elements": "str", "default": []},
     "workers": {"type": "list", "elements": "str", "default": []},
     "others": {"type": "dict", "default": {}},
@@ -91,11 +99,16 @@ def backend_switch(backend: str, task_vars: Mapping[str, Any]) -> BackendSwitch 
     )
 
 
-def upgrade_plan(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
+def upgrade_plan(
+    options: Mapping[str, Any], task_vars: Mapping[str, Any], typed: Collection[str] = ()
+) -> OperationPlan:
     plan = plan_network_upgrade(parse_networks(options["running"]), parse_pod_network(options["variables"]))
     backend = options["flannel_backend"] if plan.provider == FLANNEL else ""
     if switch := backend_switch(backend, task_vars):
         return OperationPlan(lines=switch.lines(), values={**asdict(plan), "switches_to": switch.target})
+    if plan.provider == FLANNEL:
+        is_chosen, is_typed = options["flannel_chosen"], "kube_flannel_version" in typed
+        plan = plan_flannel_version(plan, options["flannel_version"], is_chosen=is_chosen, is_typed=is_typed)
     return OperationPlan(lines=[plan.text(backend)], values={**asdict(plan), "switches_to": ""})
 
 
@@ -146,4 +159,6 @@ class Step(OperationStep):
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         if findings := cpu_findings(options, task_vars):
             return OperationPlan(findings)
-        return (migration_plan if options["operation"] == "migrate" else upgrade_plan)(options, task_vars)
+        if options["operation"] == "migrate":
+            return migration_plan(options, task_vars)
+        return upgrade_plan(options, task_vars, read_extra_variables(self._loader).typed)

@@ -152,6 +152,23 @@ def diagnose(
     return causes_first(rows), notes
 
 
+def pending_updates(
+    options: Mapping[str, Any], nodes: Mapping[str, Any], etcd: Mapping[str, Any], hostvars: Mapping[str, Any]
+) -> dict[str, Any]:
+    layout = options["layout"]
+    settings = [hostvars[name] for name in layout["control_planes"]]
+    # The version variable has no effect on an image that the user has chosen.
+    has_flannel_image = any(variables.get("kube_cni_flannel_image") for variables in settings)
+    return find_updates(
+        nodes,
+        etcd,
+        datetime.now(timezone.utc).date(),
+        external_etcd=bool(layout["etcd_machines"]),
+        has_etcd_tag=any(variables.get(ETCD_TAG) for variables in settings),
+        flannel="" if has_flannel_image else options["cluster"].get("flannel_version", ""),
+    )
+
+
 def problems_text(rows: Sequence[Mapping[str, Any]], notes: Sequence[str], urgent_updates: int = 0) -> str:
     urgent = f", {counted(urgent_updates, 'urgent update')}" if urgent_updates else ""
     if not rows:
@@ -185,9 +202,7 @@ class Step(PlanAction):
         summary = summarize(hosts, nodes, etcd, rows, expiry=expiry, backup=backup_line(layout, nodes, hostvars))
         if layout.get("local_proxy_url"):
             summary = with_proxy_line(summary, rows, has_vip=bool(options["vip"]))
-        today = datetime.now(timezone.utc).date()
-        has_etcd_tag = any(hostvars[name].get(ETCD_TAG) for name in layout["control_planes"])
-        updates = find_updates(nodes, etcd, today, external_etcd=bool(machines), has_etcd_tag=has_etcd_tag)
+        updates = pending_updates(options, nodes, etcd, hostvars)
         status = {
             "collection_version": collection_version(),
             "cluster": options["cluster_name"],

@@ -3,6 +3,7 @@ kube_version: 1.37.3
 kube_containerd_version: "{{ lookup('quorum.kubeadm.renamed', 'kube_bundle_containerd_version', default='') }}"
 kube_runc_version: ""
 kube_etcd_version: ""
+kube_flannel_version: ""
 kube_cluster_name: kubernetes
 kube_vip: ""
 kube_vip_interface: ""

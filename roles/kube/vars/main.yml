@@ -8,3 +8,4 @@ __kube_chosen_versions:
   containerd: "{{ kube_containerd_version }}"
   runc: "{{ kube_runc_version }}"
   etcd: "{{ kube_etcd_version }}"
+  flannel: "{{ kube_flannel_version }}"

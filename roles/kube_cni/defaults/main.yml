@@ -2,7 +2,7 @@
 kube_cni_kubeconfig: "{{ kube_kubeconfig }}"
 kube_cni_api_urls: []
 kube_cni_manifest: ""
-kube_cni_flannel_image: ghcr.io/flannel-io/flannel:v{{ kube_version | quorum.kubeadm.release_component('flannel') }}
+kube_cni_flannel_image: ghcr.io/flannel-io/flannel:v{{ kube_version | quorum.kubeadm.release_component('flannel', kube_flannel_version) }}
 kube_cni_flannel_backend: vxlan
 kube_cni_flannel_port: 8472
 kube_cni_release_file: ""

@@ -18,9 +18,9 @@ argument_specs:
         type: str
         default: ""
       kube_cni_flannel_image:
-        description: The flannel image.
+        description: The flannel image. Unlike C(kube_flannel_version), a change of it is also applied by C(site).
         type: str
-        default: ghcr.io/flannel-io/flannel:v{{ kube_version | quorum.kubeadm.release_component('flannel') }}
+        default: ghcr.io/flannel-io/flannel:v{{ kube_version | quorum.kubeadm.release_component('flannel', kube_flannel_version) }}
       kube_cni_flannel_backend:
         description:
           - The flannel backend that carries traffic between nodes. The C(upgrade_cni) playbook switches a running cluster between
@@ -86,11 +86,13 @@ argument_specs:
         type: int
         default: 0
       kube_cni_restored:
-        description: Remove a pod network although pods have its addresses, because those come from a restored snapshot.
+        description:
+          - The cluster comes from a restored snapshot. A pod network is then removed although pods have its addresses, and flannel
+            gets the inventory's version.
         type: bool
         default: false
       kube_cni_upgrades:
-        description: Replace a different running release of Cilium or Calico with the collection's release.
+        description: Replace a different running release of flannel, Cilium or Calico with the collection's release.
         type: bool
         default: false
       kube_cni:

@@ -14,5 +14,7 @@
       running: "{{ __kube_cni_running.network }}"
       variables: "{{ __kube_cni_variables }}"
       flannel_backend: "{{ kube_cni_flannel_backend }}"
+      flannel_version: "{{ __kube_cni_flannel_version if kube_cni == 'flannel' else '' }}"
+      flannel_chosen: "{{ kube_flannel_version is truthy }}"
       image_repository: "{{ kube_image_repository | default(omit) }}"
   register: __kube_cni_plan

@@ -29,3 +29,7 @@ __kube_cni_variables:
   kube_cni_client_seconds: "{{ kube_cni_client_seconds }}"
 # Whether this run may replace the running release with the collection's release.
 __kube_cni_applies: "{{ kube_cni_upgrades | bool or kube_cni not in __kube_cni_running.network.other_releases }}"
+# flannel's chosen or pinned version, or "" if kube_cni_flannel_image names another image.
+__kube_cni_flannel_version: >-
+  {{ __kube_cni_flannel_release if kube_cni_flannel_image == 'ghcr.io/flannel-io/flannel:v' ~ __kube_cni_flannel_release else '' }}
+__kube_cni_flannel_release: "{{ kube_version | quorum.kubeadm.release_component('flannel', kube_flannel_version) }}"

@@ -31,6 +31,11 @@ argument_specs:
             to external ones.
         type: str
         default: ""
+      kube_flannel_version:
+        description:
+          - Version of flannel, if not the one pinned for O(kube_version). C(upgrade_cni) applies it to a running cluster.
+        type: str
+        default: ""
       kube_cluster_name:
         description: Name in the kubeconfig and in kubeadm's configuration.
         type: str

@@ -9,6 +9,7 @@
         kube_containerd_version: "{{ kube_containerd_version }}"
         kube_runc_version: "{{ kube_runc_version }}"
         kube_etcd_version: "{{ kube_etcd_version }}"
+        kube_flannel_version: "{{ kube_flannel_version }}"
         # hostvars excludes the role's default.
         kube_control_plane_etcd_image_tag: "{{ hostvars[inventory_hostname].kube_control_plane_etcd_image_tag | default('') }}"
         kube_vip: "{{ kube_vip | default('') }}"

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The steps of the campaign `cloud` that patch runc and then etcd, with the settings that `status` prints."""
+"""The steps of the campaign `cloud` that patch runc, etcd and flannel, with the settings that `status` prints."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ from tests.faults.support.steps import Passed, problem_of
 if TYPE_CHECKING:
     from tests.faults.first_use.cloud import CloudCampaign
 
-# Both have a module in lab/go.
-PATCHES = {"runc": "1.5.4", "etcd": "3.7.5"}
+# Each has a module in lab/go.
+PATCHES = {"runc": "1.5.4", "etcd": "3.7.5", "flannel": "0.28.11"}
 SUFFIX = "-patched"
 PLANES = quick_start.MACHINES
 # The limit of a planned API gap, in seconds.
@@ -37,12 +37,12 @@ class PatchSteps:
         return {entry["component"]: entry for entry in entries}
 
     def status_before(self) -> str:
-        bundle.make_bundle(self.site.settings.cache, replace(release(self.site.version), **PATCHES), SUFFIX)
         behind = self.behind()
         targets = {name: behind.get(name, {}).get("target") for name in PATCHES}
         return Passed("; ".join(entry["found"] for entry in behind.values())) if targets == PATCHES else f"{behind}"
 
     def choose(self, *components: str) -> None:
+        bundle.make_bundle(self.site.settings.cache, replace(release(self.site.version), **PATCHES), SUFFIX)
         variables = {f"kube_{name}_version": PATCHES[name] for name in components}
         variables["kube_bundle_dir"] = f"{nodes.BUNDLES}/{self.site.version}{SUFFIX}"
         quick_start.write_overrides(self.site.inventory, {**quick_start.lab_variables(), **variables})
@@ -80,15 +80,19 @@ class PatchSteps:
     def patch_etcd(self) -> str:
         self.choose("runc", "etcd")
         result = self.roll("upgrade", "DaemonSet")
-        still_behind = [] if result else sorted(self.behind().keys() & PATCHES)
+        still_behind = [] if result else sorted(self.behind().keys() & {"runc", "etcd"})
         return f"status still names {still_behind}" if still_behind else result
 
     def never_goes_back(self) -> str:
+        self.choose(*PATCHES)
+        if problem := problem_of(self.campaign.play("upgrade_cni")):
+            return problem
         quick_start.write_overrides(self.site.inventory, quick_start.lab_variables())
         before = self.site.cluster.processes()
-        refused = self.campaign.play("upgrade")
-        if not refused.status or f"kube_etcd_version to {PATCHES['etcd']}" not in " ".join(refused.text.split()):
-            return f"upgrade has not refused the older etcd: {refused.end()}"
+        for playbook, name in (("upgrade", "etcd"), ("upgrade_cni", "flannel")):
+            run = self.campaign.play(playbook)
+            if not run.status or f"kube_{name}_version to {PATCHES[name]}" not in " ".join(run.text.split()):
+                return f"{playbook} has not refused the older {name}: {run.end()}"
         problem = self.campaign.play("upgrade_containerd").problem() or self.campaign.play("site").problem()
         if problem or self.site.cluster.processes() != before:
             return problem or "a process has restarted"
@@ -99,8 +103,8 @@ class PatchSteps:
 def steps(campaign: CloudCampaign) -> Steps:
     patches = PatchSteps(campaign)
     return [
-        ("`status` names the newer patches of runc and etcd", patches.status_before),
+        ("`status` names the newer patches of runc, etcd and flannel", patches.status_before),
         ("`upgrade_containerd` patches runc alone, and restarts no static or DaemonSet pod", patches.patch_runc),
         ("`upgrade` patches etcd alone, and `status` no longer names either", patches.patch_etcd),
-        ("without the variables, no playbook goes back to the pinned versions", patches.never_goes_back),
+        ("`upgrade_cni` patches flannel, and without the variables no playbook goes back", patches.never_goes_back),
     ]

@@ -7,12 +7,18 @@ from __future__ import annotations
 
 from datetime import date, timedelta
 from typing import Any
+from unittest.mock import MagicMock
 
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
-from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.manifest_run import ManifestRun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.upgrade import (
+    NetworkUpgrade,
+    plan_flannel_version,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import advisories, version_skew, versions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.chosen_versions import (
     VARIABLES,
@@ -92,7 +98,7 @@ def node(**found: str) -> dict[str, Any]:
     return {"kubernetes": {"kubelet_conf": {"server": "https://127.0.0.1:7445"}, **current, **found}}
 
 
-def status(nodes: dict[str, Any], etcd: str = "3.7.5", today: date = TODAY, **options: bool) -> str:
+def status(nodes: dict[str, Any], etcd: str = "3.7.5", today: date = TODAY, **options: Any) -> str:
     members = {"members": [{"name": "cp1", "version": etcd}]}
     updates = find_updates(nodes, members, today, **{"external_etcd": False, "has_etcd_tag": False, **options})
     return " ".join(" ".join(updates_text(updates)).split())
@@ -110,6 +116,10 @@ def test_status_names_the_playbook_of_the_etcd_topology() -> None:
     assert "URGENT: etcd 3.7.0 has CVE" in status({"cp1": node()}, "3.7.0")
     assert "upgrade_etcd -i INVENTORY -e kube_version=1.37.3" in status({"cp1": node()}, "3.7.3", external_etcd=True)
     assert "Remove kube_control_plane_etcd_image_tag" in status({"cp1": node()}, "3.7.3", has_etcd_tag=True)
+
+
+def test_status_names_upgrade_cni_for_flannel() -> None:
+    assert status({"w1": node()}, flannel="0.28.4").endswith("quorum.kubeadm.upgrade_cni -i INVENTORY")
 
 
 def test_status_says_how_old_its_table_is() -> None:
@@ -179,6 +189,8 @@ def test_a_new_node_that_would_miss_a_patch_is_named() -> None:
     assert (finding.host, finding.next_step) == ("w2", "Set kube_runc_version to 1.5.9")
     world.cluster["kube_runc_version"] = "1.5.9"
     assert world.findings("version") == []
+    world.kubernetes("w1")["runc_version"] = "1.5.2"
+    assert "this run leaves runc at 1.5.2" in world.only_finding("version", "warning").found
 
 
 def test_site_leaves_a_newer_external_etcd_to_upgrade_etcd() -> None:
@@ -217,3 +229,32 @@ def test_the_advice_for_versions_beyond_the_table_names_no_pre_release() -> None
         versions.release_for("1.99.0")
     is_preview = parse_version(versions.RELEASES[newest].newest_patch).is_preview
     assert bool(version_skew.preview(parse_version(f"{newest}.0"))) is is_preview
+
+
+def test_upgrade_cni_goes_back_only_to_a_typed_version() -> None:
+    running = NetworkUpgrade("flannel", "0.28.9")
+    assert "replaced with 0.28.11" in plan_flannel_version(running, "0.28.11", is_chosen=True, is_typed=False).text()
+    assert "replaced with 0.28.4" in plan_flannel_version(running, "0.28.4", is_chosen=True, is_typed=True).text()
+    with pytest.raises(RefusedError, match=r"kube_flannel_version to 0\.28\.9"):
+        plan_flannel_version(running, "0.28.4", is_chosen=False, is_typed=False)
+    with pytest.raises(InputError, match="kube_cni_flannel_image"):
+        plan_flannel_version(running, "", is_chosen=True, is_typed=False)
+
+
+@pytest.mark.parametrize(
+    ("running", "keep_tags", "applied"),
+    [
+        ("mirror:5000/flannel:v2", True, "mirror:5000/flannel:v2"),
+        ("mirror:5000/flannel:v2", False, "mirror:5000/flannel:v1"),
+        ("mirror:5001/flannel:v2", True, "mirror:5000/flannel:v1"),
+    ],
+)
+def test_a_manifest_can_keep_the_running_tag(running: str, keep_tags: bool, applied: str) -> None:
+    def daemon_set(image: str) -> dict[str, Any]:
+        spec = {"template": {"spec": {"containers": [{"name": "agent", "image": image}]}}}
+        return {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "flannel"}, "spec": spec}
+
+    api = MagicMock(**{"find.return_value": daemon_set(running), "apply.side_effect": lambda obj: obj})
+    result = ManifestRun(api, [daemon_set("mirror:5000/flannel:v1")], 0, keep_tags=keep_tags).apply_all()
+    api.apply.assert_called_once_with(daemon_set(applied))
+    assert ("warnings" in result, result["changed"]) == (applied == running, applied != running)
