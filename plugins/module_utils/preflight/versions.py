@@ -12,7 +12,7 @@ from datetime import date, datetime, timezone
 
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import NextStep, Playbook, SetVariable
-from ..common.version import Version, known_version, parse_version
+from ..common.version import Version, image_version, known_version, parse_version
 from ..errors import InputError
 from ..releases.advisories import KUBERNETES, TABLE_DATE, newest_patch
 from ..releases.chosen_versions import (
@@ -27,6 +27,7 @@ from ..releases.chosen_versions import (
 from ..releases.updates import find_update
 from ..releases.versions import DEFAULT_VERSION, RELEASES
 from ..site.facts import NodeInfo
+from ..site.inputs import CONTROL_PLANE
 from ..site.plan import NEW
 from ..site.systems import UBUNTU
 from .context import Check, PreflightContext
@@ -76,22 +77,25 @@ def urgent_updates(context: PreflightContext) -> Iterator[Finding]:
 
 
 def _installed(node: NodeInfo, component: str) -> Version | None:
+    if component == ETCD:
+        return image_version(node.kubernetes.manifests.get(ETCD, ""))
     return known_version(node.kubernetes.runc_version if component == RUNC else node.kubernetes.containerd_version)
 
 
 def older_than_the_cluster(context: PreflightContext) -> Iterator[Finding]:
     """A patch that was applied with -e is not in the inventory, so a new node would not get it."""
-    joining = [host.name for host, _node in context.kubernetes_hosts() if context.plan.joins(host.name)]
+    joining = [host for host, _node in context.kubernetes_hosts() if context.plan.joins(host.name)]
     if not joining or not context.release:
         return
     joined = [node for host, node in context.kubernetes_hosts() if context.is_joined(host.name)]
-    for component in (CONTAINERD, RUNC):
+    planes = [] if context.inputs.source.etcd_tag else [host for host in joining if CONTROL_PLANE in host.groups]
+    for component, hosts in ((CONTAINERD, joining), (RUNC, joining), (ETCD, planes)):
         offered = parse_version(getattr(context.release, component))
         newest = max(filter(None, (_installed(node, component) for node in joined)), default=offered)
         if newest > offered and newest.series in supported_series(component):
-            found = f"it would get {component} {offered}, but other nodes run {newest}"
+            found = f"the inventory gives it {component} {offered}, but other nodes run {newest}"
             step = NextStep(SetVariable(VARIABLES[component], str(newest)))
-            yield from (warning(name, CHECK, found, step) for name in joining)
+            yield from (warning(host.name, CHECK, found, step) for host in hosts)
 
 
 def not_applied_yet(context: PreflightContext) -> Iterator[Finding]:

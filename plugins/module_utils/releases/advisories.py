@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What upstream had published on TABLE_DATE: the newest patches, ends of life and serious vulnerabilities. Pure."""
+"""The newest patches, ends of life and serious vulnerabilities that were known on TABLE_DATE. Pure."""
 
 from __future__ import annotations
 

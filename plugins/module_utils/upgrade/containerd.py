@@ -43,7 +43,7 @@ def is_kept(component: str, installed: Version | None, target: Version, *, may_r
 def needs_upgrade(
     installed: Version | None, target: Version, runtime: str = "", *, may_roll_back: bool = False
 ) -> bool:
-    """runtime: what the Node reports. It differs from the binary if a run was interrupted before the restart."""
+    """runtime: what the Node reports. It is older than the binary if a run was interrupted before the restart."""
     if installed != target:
         return not is_kept(CONTAINERD, installed, target, may_roll_back=may_roll_back)
     reported = RUNTIME.match(runtime)

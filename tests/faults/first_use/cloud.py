@@ -39,9 +39,21 @@ sysctl -w net.ipv4.ip_forward=1 && ip address add {public}/32 dev eth0 &&
 iptables -t nat -A PREROUTING -d {public} -j DNAT --to-destination {private} &&
 iptables -t nat -A POSTROUTING -d {private} -j MASQUERADE
 """
+# A unit, because the machine must still be behind NAT after a reboot.
 BEHIND_NAT = """
-ip rule add to {controller} ipproto tcp blackhole &&
-ip link add lan0 up type bridge && ip address add 192.168.77.{number}/24 dev lan0
+cat >/etc/systemd/system/behind-nat.service <<UNIT
+[Unit]
+Before=ssh.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=ip rule add to {controller} ipproto tcp blackhole
+ExecStart=ip link add lan0 up type bridge
+ExecStart=ip address add 192.168.77.{number}/24 dev lan0
+[Install]
+WantedBy=multi-user.target
+UNIT
+systemctl enable --now behind-nat
 """
 FILTER = "table netdev provider {{ chain rules {{ type filter hook ingress device eth0 priority 0; {}; }}; }}"
 # The collection's defaults for the protections that init turns on.

@@ -193,6 +193,13 @@ def test_a_new_node_that_would_miss_a_patch_is_named() -> None:
     assert "this run leaves runc at 1.5.2" in world.only_finding("version", "warning").found
 
 
+def test_a_new_control_plane_that_would_miss_a_patch_of_etcd_is_named() -> None:
+    world = blank().running("cp1", "cp2")
+    world.kubernetes("cp1")["manifests"]["etcd"] = "registry.k8s.io/etcd:3.6.99-0"
+    finding = world.only_finding("version", "warning")
+    assert (finding.host, finding.next_step) == ("cp3", "Set kube_etcd_version to 3.6.99")
+
+
 def test_site_leaves_a_newer_external_etcd_to_upgrade_etcd() -> None:
     world = external()
     assert world.findings("etcd-version") == []
