@@ -25,7 +25,7 @@ from ..releases.chosen_versions import (
     supported_series,
 )
 from ..releases.updates import find_update
-from ..releases.versions import DEFAULT_VERSION, RELEASES
+from ..releases.versions import DEFAULT_VERSION, RELEASES, for_new_clusters
 from ..site.facts import NodeInfo
 from ..site.inputs import CONTROL_PLANE
 from ..site.plan import NEW
@@ -58,6 +58,9 @@ def urgent_updates(context: PreflightContext) -> Iterator[Finding]:
     """A new cluster should not start with a serious vulnerability, or without security fixes."""
     release, kubernetes = context.release, context.inputs.version
     if not release or not kubernetes or context.plan.state != NEW or context.inputs.rules.restores:
+        return
+    # Another check refuses such a cluster.
+    if kubernetes.series not in for_new_clusters():
         return
     versions = {
         KUBERNETES: kubernetes,

@@ -171,12 +171,20 @@ def program(host: FakeHost, path: str, says: str) -> Path:
 def test_versions_are_asked_once_and_again_after_the_program_changed(tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
     program(host, "/usr/bin/kubelet", "Kubernetes v1.36.3")
-    expected = {"kubelet_version": "1.36.3", "kubeadm_version": None, "containerd_version": None}
+    expected = {"kubelet_version": "1.36.3", "kubeadm_version": None, "containerd_version": None, "runc_version": None}
     assert subject.read_versions(host) == expected
     assert subject.read_versions(host) == expected
     assert (tmp_path / "asked").read_text().count("asked") == 1
     program(host, "/usr/bin/kubelet", "Kubernetes v1.37.0 newer")
     assert subject.read_versions(host)["kubelet_version"] == "1.37.0"
+
+
+def test_the_version_of_runc_is_that_of_the_copy_which_containerd_runs(tmp_path: Path) -> None:
+    host = FakeHost(tmp_path)
+    program(host, "/usr/bin/runc", "runc version 1.5.4")
+    assert subject.read_versions(host)["runc_version"] == "1.5.4"
+    program(host, "/usr/sbin/runc", "runc version 1.1.5+ds1")
+    assert subject.read_versions(host)["runc_version"] == "1.1.5"
 
 
 def test_versions_from_the_bundle_need_no_program(tmp_path: Path) -> None:

@@ -247,7 +247,7 @@ def test_nobody_joins_a_cluster_whose_authority_is_unknown() -> None:
 def test_fault_30_version_outside_of_the_table() -> None:
     world = blank()
     world.cluster["kube_version"] = "1.99.0"
-    assert world.only_finding("version").next_step == f"Use one of {', '.join(supported())}"
+    assert world.only_finding("version").next_step.startswith("Update the collection")
     assert supported()[:4] == ["1.32", "1.33", "1.34", "1.35"]
 
 
