@@ -36,7 +36,7 @@ from tests.unit.released_backup import ROTATED, write_archive, write_snapshot
 from tests.unit.upgrade_world import NEW, OLD
 
 ONE_STAGE = {name for name in specs.public_playbooks() if specs.entry(name).get("one_stage")}
-READS = {"api_route", "cluster_verify", "etcd_gate", "run_lock"}
+READS = {"api_route", "cluster_verify", "etcd_gate", "port_probe", "run_lock"}
 READING_STATES = ("checked", "examined", "queried")
 DENIED = {"failed": True, "msg": "the policy team denied request"}
 UNSAFE = {"failed": True, "msg": "It is not safe to take cp3 down"}
