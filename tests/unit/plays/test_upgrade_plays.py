@@ -57,7 +57,7 @@ def test_at_the_target_nothing_changes(tmp_path: Path) -> None:
 
 def test_a_version_that_cannot_be_reached_is_refused(plays: Rehearsal) -> None:
     assert plays.play("upgrade", "-e", "kube_version=1.99.0") != 0
-    assert "1.34, 1.35, 1.36" in " ".join(plays.output.split()), plays.output
+    assert "Update the collection" in " ".join(plays.output.split()), plays.output
     assert plays.order() == []
 
 
