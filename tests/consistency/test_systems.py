@@ -96,7 +96,7 @@ def play(role: str) -> dict[str, Any]:
         "gather_facts": False,
         "vars_files": [
             *defaults,
-            str(ROOT / "roles" / role / "vars" / "main.yml"),
+            *(str(ROOT / "roles" / name / "vars" / "main.yml") for name in ("kube", role)),
         ],
         "tasks": [
             {
