@@ -65,6 +65,7 @@ nav:
       - nodes.md
       - endpoint.md
       - upgrade.md
+      - patching.md
       - maintenance.md
       - drains.md
       - unfinished.md
