@@ -24,7 +24,7 @@ class Release:
     pause: str
     agnhost: str
     containerd: str = "2.4.2"
-    flannel: str = "0.28.4"
+    flannel: str = "0.28.11"
     flannel_cni: str = "0.9.1"
     cni_plugins: str = "1.9.1"
     runc: str = "1.5.2"

@@ -41,7 +41,7 @@ _COMMON = {
     "runc": "1.5.2",
     # The same for all releases, so that a Kubernetes upgrade does not reconfigure and restart containerd.
     "sandbox": "3.10.1",
-    "flannel": "0.28.4",
+    "flannel": "0.28.11",
     "flannel_cni": "1.9.1-flannel1",
     "cni_plugins": "1.9.1",
 }
