@@ -28,8 +28,7 @@ build_ignore:
   - molecule
   - pyproject.toml
   - site.yml
-  # `make install` works in the unpacked archive, with the Makefile, ansible.cfg, and run.txt and venv.sh from here.
-  - requirements/newest.txt
+  # `make install` works in the unpacked archive, with the Makefile, ansible.cfg, and the other files of requirements/.
   - requirements/pythons.txt
   - requirements/test.txt
   # init writes the user's inventory here.

@@ -2,7 +2,7 @@
 # Creates a virtual environment from the pinned requirements and links it into the checkout. Environments are cached by
 # the hash of their requirements, so a fresh clone reuses an existing one.
 #
-#   venv.sh run                   run.txt, linked as .venv (make install)
+#   venv.sh run                   run.txt, at the versions of newest.txt if Python allows, linked as .venv (make install)
 #   venv.sh test                  test.txt, linked as .venv (make venv)
 #   venv.sh newest                newest.txt, linked as .build/newest
 #   venv.sh newest --available    only checks that a suitable Python exists or can be installed
@@ -65,8 +65,9 @@ elif [ ! -e "requirements/$kind.txt" ]; then
 fi
 
 # Prefer the distribution's Python. It is built with profile-guided optimization and loads a playbook in 3.0 s, not 3.5 s.
-# Next come the versions that the pinned ansible-core supports officially.
+# Next come the versions that the oldest ansible-core supports officially.
 candidates=(/usr/bin/python3 python3.13 python3.12 python3.11 python3 python3.14)
+packages=(-r "requirements/$kind.txt")
 mkdir -p "$cache" .build
 
 if [ "$kind" = newest ]; then
@@ -100,6 +101,12 @@ else
         fail "found no Python 3.11 or newer with the venv module${PYTHON:+ at $PYTHON}.
 $(python_advice)
 If you have one elsewhere, add PYTHON=/path/to/python3 to the make command."
+    if [ "$kind" = run ] && newer=$(find_python 13 "${candidates[@]}"); then
+        python=$newer
+        requirements+=(requirements/newest.txt)
+        # shellcheck disable=SC2207 # package names have no spaces, and bash 3.2 has no mapfile
+        packages=(-c requirements/newest.txt $(sed -n 's/==.*//p' requirements/run.txt))
+    fi
 fi
 
 key=$(cat "${requirements[@]}" | "$python" -c '
@@ -114,7 +121,7 @@ if [ ! -e "$home/.complete" ]; then
     echo "venv: installing the pinned requirements into $home (about a minute)"
     rm -rf "$home"
     "$python" -m venv "$home"
-    "$home/bin/pip" install --quiet --disable-pip-version-check --no-input -r "requirements/$kind.txt" ||
+    "$home/bin/pip" install --quiet --disable-pip-version-check --no-input "${packages[@]}" ||
         fail "pip could not install requirements/$kind.txt. Behind a proxy, set HTTPS_PROXY or PIP_INDEX_URL. Then run make again."
     touch "$home/.complete"
 fi

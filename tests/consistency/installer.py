@@ -9,15 +9,19 @@ from pathlib import Path
 
 from tests.consistency.repo import ROOT
 
-# pip creates an empty command for each package that the requirements file pins.
+# It passes for Python 3.13 only if its name says so. pip writes each package's version into a file of that name.
 PYTHON = f"""#!/bin/sh
+case "$2" in *"< (3, 13)"*) exec test "${{0##*/}}" = python3.13 ;; esac
 [ "$1 $2" = "-m venv" ] || exec "{sys.executable}" -S "$@"
 mkdir -p "$3/bin"
 cat >"$3/bin/pip" <<'END'
 #!/bin/sh
 [ -z "${{OFFLINE:-}}" ] || exit 1
-for file; do :; done
-sed -n 's/==.*//p' "$file" | while read -r name; do : >"${{0%/*}}/$name"; done
+while [ "$1" != -r ] && [ "$1" != -c ]; do shift; done
+pins() {{ cat "$1"; sed -n 's|^-r |requirements/|p' "$1" | xargs cat; }}
+pins "$2" | sed -n 's/==/ /p' | while read -r name version; do
+    case "$* " in "-r "* | *" $name "*) echo "$version" >"${{0%/*}}/$name" ;; esac
+done
 END
 chmod +x "$3/bin/pip"
 """
@@ -33,8 +37,9 @@ class Project:
             shutil.copy(ROOT / "Makefile", self.root)
         self.root.chmod(0o755)
         self.python = home / "python"
-        self.python.write_text(PYTHON)
-        self.python.chmod(0o755)
+        for python in (self.python, home / "python3.13"):
+            python.write_text(PYTHON)
+            python.chmod(0o755)
 
     def make(self, target: str, **variables: str) -> subprocess.CompletedProcess[str]:
         env = {"HOME": str(self.home), "PATH": "/usr/bin:/bin", "PYTHON": str(self.python), **variables}
@@ -42,3 +47,6 @@ class Project:
 
     def has(self, package: str) -> bool:
         return (self.root / ".venv" / "bin" / package).exists()
+
+    def version(self, package: str) -> str:
+        return (self.root / ".venv" / "bin" / package).read_text().strip()

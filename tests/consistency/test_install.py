@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.consistency.installer import Project
+from tests.consistency.test_requirements import pins
 
 
 @pytest.fixture
@@ -27,6 +28,27 @@ def test_only_venv_adds_the_test_tools_and_install_keeps_them(project: Project) 
     (project.root / ".venv").unlink()
     assert project.make("install").returncode == 0
     assert not project.has("pytest")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("target", "python", "pinned_in"),
+    [("install", "python", "run"), ("install", "python3.13", "newest"), ("venv", "python3.13", "run")],
+)
+def test_only_install_takes_the_newest_ansible(project: Project, target: str, python: str, pinned_in: str) -> None:
+    assert project.make(target, PYTHON=str(project.home / python)).returncode == 0
+    for package in pins("run"):
+        assert project.version(package) == pins(pinned_in)[package]
+    assert project.has("pytest") == (target == "venv")
+
+
+@pytest.mark.slow
+def test_install_prefers_a_python_for_the_newest_ansible(project: Project) -> None:
+    # The system's own Python may be new enough too, and must not download anything.
+    script = project.root / "requirements" / "venv.sh"
+    script.write_text(script.read_text().replace("/usr/bin/python3", str(project.python)))
+    assert project.make("install", PYTHON="", PATH=f"{project.home}:/usr/bin:/bin").returncode == 0
+    assert project.version("ansible-core") == pins("newest")["ansible-core"]
 
 
 @pytest.mark.slow

@@ -18,7 +18,7 @@ from tests.consistency.repo import MODULES, ROLES, ROOT, ROUTED, load, playbook_
 RUNTIME = {"meta", "plugins", "roles", "playbooks"}
 METADATA = {"FILES.json", "MANIFEST.json", "LICENSE"}
 # What `make install` needs in the unpacked archive.
-INSTALLER = {"Makefile", "ansible.cfg", "requirements/run.txt", "requirements/venv.sh"}
+INSTALLER = {"Makefile", "ansible.cfg", "requirements/run.txt", "requirements/newest.txt", "requirements/venv.sh"}
 # These directories hold pages of the manual, or pages that it links to.
 MANUAL = {"docs", "bench", "lab", "tests"}
 # Files that a user's checkout may contain and that must never be published.

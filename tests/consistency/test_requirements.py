@@ -15,3 +15,4 @@ def pins(*names: str) -> dict[str, str]:
 def test_both_environments_pin_the_same_versions() -> None:
     default, newest = pins("run", "test"), pins("newest")
     assert {name for name, version in newest.items() if default.get(name) != version} == {"ansible-core"}
+    assert set(pins("run")) <= set(newest), "`make install` takes its versions from newest.txt"
