@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests import page_commands, quick_start
+from tests import page_commands, quick_start, scheduled_job
 from tests.faults.first_use.first_use_lab import INVENTORY, KUBECONFIG, USER
 
 NAMES = ("a.lab.test", "b.lab.test", "c.lab.test")
@@ -31,3 +31,10 @@ def test_the_archive_installs_without_a_placeholder_or_a_repository_address() ->
     pip, galaxy = quick_start.own_project()
     assert galaxy == f"ansible-galaxy collection install {quick_start.ARCHIVE}"
     assert "://" not in " ".join([pip, *vars(quick_start.read()).values()])
+
+
+def test_the_scheduled_job_runs_on_the_inventory_of_the_quick_start() -> None:
+    assert [command.split()[:4] for command in scheduled_job.commands()] == [
+        ["ansible-playbook", f"quorum.kubeadm.{playbook}", "-i", INVENTORY]
+        for playbook in ("upgrade", "upgrade_containerd", "upgrade_cni", "reboot")
+    ]
