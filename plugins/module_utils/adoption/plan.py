@@ -388,7 +388,9 @@ def node_settings(request: AdoptionRequest) -> dict[str, dict[str, bool]]:
     return {name: {"schedulable": True} for name in untainted if not nodes[name].get("has_managed_settings")}
 
 
-def operation_plan(request: AdoptionRequest, plan: AdoptionPlan, lines: Sequence[str] = ()) -> OperationPlan:
+def operation_plan(
+    request: AdoptionRequest, plan: AdoptionPlan, lines: Sequence[str] = (), warnings: Sequence[Finding] = ()
+) -> OperationPlan:
     """Check mode stops after preflight. The inventory may lack the groups of the roles, so the plan has them too."""
     nodes, planes = list(request.nodes), request.control_planes
     groups: dict[str, Sequence[str]] = {
@@ -410,4 +412,4 @@ def operation_plan(request: AdoptionRequest, plan: AdoptionPlan, lines: Sequence
         pending_planes = [name for name in planes if name in plan.pending]
         groups |= {"kube_adopt_rollback": plan.pending, "kube_adopt_rollback_seed": pending_planes[:1]}
     values = {"node_settings": node_settings(request)}
-    return OperationPlan(plan.refusals, lines, groups, request.etcd.inputs(), values, check_mode_groups)
+    return OperationPlan([*plan.refusals, *warnings], lines, groups, request.etcd.inputs(), values, check_mode_groups)

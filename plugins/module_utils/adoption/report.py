@@ -7,9 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
+from ..common.findings import Finding
 from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.text_tables import host_list
 from ..common.version import Version, known_version, parse_version
+from ..kubeadm import proxy_mode
 from ..load_balancer import local_proxy
 from ..releases.version_skew import upgrade_path
 from ..releases.versions import DEFAULT_VERSION, release_for, supported
@@ -58,6 +60,12 @@ def vip_lines(request: AdoptionRequest) -> Iterator[str]:
     if hosts := request.vip_hosts:
         yield f"The VIP is served by keepalived on {host_list(hosts)}, which no playbook manages or replaces."
         yield f"Next: {takeover_step(hosts)}"
+
+
+def warnings(request: AdoptionRequest) -> list[Finding]:
+    """The survey takes its variables from the cluster's ConfigMaps, not from the inventory."""
+    config = request.seed.cluster_variables.get(proxy_mode.VARIABLE, {})
+    return [] if request.rollback else proxy_mode.check_proxy_mode(config)
 
 
 def inventory_comment(request: AdoptionRequest) -> str:

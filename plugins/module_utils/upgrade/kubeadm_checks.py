@@ -16,6 +16,8 @@ from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import CONTROLLER, OR, AddHost, Manual, NextStep, Playbook, SetVariable, Shell
 from ..common.unchecked import mapping
 from ..common.version import Version, image_version, known_version, parse_version
+from ..kubeadm.proxy_mode import check_proxy_mode
+from ..operation.checks import Snapshot
 from ..operation.snapshot import CONTROL_PLANE
 from ..releases import version_skew as skew
 from ..releases.versions import component
@@ -117,6 +119,15 @@ def check_coredns_changes(cluster: Mapping[str, Any], version: str) -> Iterator[
             SetVariable("kube_control_plane_coredns", False).saying("set kube_control_plane_coredns: false"),
         )
         yield warning("", COREDNS, found, step)
+
+
+def check_kube_proxy(snapshot: Snapshot) -> list[Finding]:
+    """Its ConfigMap can outlive the DaemonSet, as when Cilium has replaced it."""
+    if not mapping(snapshot.api.report.get("addons")).get(KUBE_PROXY):
+        return []
+    settings = (machine.facts.settings for machine in snapshot.responding)
+    configs = (one.running.kube_proxy for one in settings if one)
+    return check_proxy_mode(next(filter(None, configs), {}))
 
 
 def check_other_nodes(cluster: Mapping[str, Any], inventory: Collection[str], version: str) -> Iterator[Finding]:

@@ -138,6 +138,8 @@ class _UpgradePlanner:
                 snapshot, self.operation, request.ignored_checks, allow_deprecated=request.allow_deprecated
             )
             yield from check_inventory(snapshot, self.operation)
+        if self.operation.CHANGES_VERSION:
+            yield from kubeadm_checks.check_kube_proxy(snapshot)
         if self.operation.CHANGES_VERSION and self.has_work:
             inventory = {machine.name for machine in snapshot.nodes}
             yield from kubeadm_checks.check_coredns(self.cluster, self.version)

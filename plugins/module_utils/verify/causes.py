@@ -139,6 +139,7 @@ LAYERS = (
     Layer("search domains", (), ("upstream dns",)),
     Layer("upstream dns"),
     Layer("network policies"),
+    Layer("proxy mode"),
     Layer("exposure"),
     Layer("packet filter"),
     Layer("kubelet api"),

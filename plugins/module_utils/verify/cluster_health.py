@@ -10,9 +10,12 @@ from functools import partial
 from typing import Any
 
 from ..common.report_rows import Row
+from ..common.unchecked import mapping
 from ..errors import ApiError, UnreachableError
 from ..kube.client import REJECTED, KubeApi
 from ..kube.node import Node, is_ready, read_node
+from ..kubeadm.proxy_mode import check_proxy_mode
+from ..site.running_host import read_stored
 from . import control_plane, system_pods
 from .checks import SHORT_PATIENCE_SECONDS, ExpectedCluster
 from .cloud import blocks_dns
@@ -78,11 +81,18 @@ def _check_system_pods(
             yield from system_pods.check_cni_config(agent, nodes)
     yield from system_pods.check_daemon_sets(agents, expected)
     yield from check_policies(api, agents)
+    yield from _check_proxy_mode(api, agents)
     deployment, pods = api.find(COREDNS), api.list(PODS)
     yield from system_pods.check_dns_objects(deployment, api.find(DNS_SERVICE), expected)
     awaits_network = not expected.pod_network and any(lacks_network(node.reason) for node in nodes)
     if deployment and not awaits_network and not blocks_dns(nodes, pods):
         yield from system_pods.check_coredns(deployment, pods, read_log)
+
+
+def _check_proxy_mode(api: KubeApi, agents: Sequence[str]) -> list[Row]:
+    stored = read_stored(api, ("kube_proxy",)) if "kube-proxy" in agents else {}
+    findings = check_proxy_mode(mapping(stored.get("kube_proxy")))
+    return [Row(finding.check, "cluster", "warn", finding.found, finding.next_step) for finding in findings]
 
 
 def check_upstream_dns(api: KubeApi) -> list[Row]:

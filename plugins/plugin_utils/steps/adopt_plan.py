@@ -10,7 +10,7 @@ Options:
     hosts: The hosts that were read.
     rollback: Plan the rollback of an adoption.
     allow_downtime: Accept that the API is down while one of one or two etcd members is converted.
-    reloaded: Ansible has read the inventory again. Prints nothing, and fails if variables are still missing.
+    reloaded: Ansible has read the inventory again. Prints only warnings, and fails if variables are still missing.
 
 Results:
     action: `adopt`, `rollback` or `nothing`.
@@ -112,7 +112,8 @@ class Step(OperationStep):
         text = inventory_file.render(inventory_of(request, addresses)) + report.inventory_comment(request)
         path = inventory_file.location(sources)
         lines = [] if options["reloaded"] else report_lines(request, plan, text, sources)
-        result = {**self.present(operation_plan(request, plan, lines), task_vars), "action": plan.action}
+        warnings = report.warnings(request) if options["reloaded"] else []
+        result = {**self.present(operation_plan(request, plan, lines, warnings), task_vars), "action": plan.action}
         if plan.refusals or not plan.missing:
             return result
         if self._task.check_mode:

@@ -236,3 +236,13 @@ def test_an_upgrade_keeps_resources_and_scheduling_and_names_what_it_discards() 
         host["node"]["desired"] = {"documents": [{"kind": "ClusterConfiguration", "dns": {"disabled": True}}]}
     plan = planned(given)
     assert (plan.values["addons"], plan.values["coredns_patch"], plan.findings) == (["kube-proxy"], [], [])
+
+
+def test_an_upgrade_warns_once_about_a_running_kube_proxy_in_ipvs_mode() -> None:
+    given = inspection()
+    for host in given.hosts.values():
+        host["node"] |= {"desired": {"documents": []}, "running": {"stored": {"kube_proxy": {"mode": "ipvs"}}}}
+    (finding,) = planned(given).findings
+    assert (finding.level, "IPVS" in finding.found) == ("warning", True)
+    given.api["cluster"]["addons"]["kube-proxy"] = None
+    assert not planned(given).findings

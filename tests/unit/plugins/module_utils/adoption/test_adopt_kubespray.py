@@ -105,6 +105,13 @@ def test_the_defaults_are_carried_over(plane: KubesprayNode, monkeypatch: pytest
     assert SSL not in str(survey.cluster_variables)
 
 
+def test_ipvs_gets_a_warning_except_in_a_rollback(plane: KubesprayNode) -> None:
+    surveys = {"cp1": plane.survey()}
+    (finding,) = report.warnings(plan.AdoptionRequest(surveys))
+    assert (finding.level, "IPVS" in finding.found) == ("warning", True)
+    assert report.warnings(plan.AdoptionRequest(surveys, rollback=True)) == []
+
+
 def test_the_path_moves_the_local_proxies_and_upgrades_etcd(plane: KubesprayNode, tmp_path: Path) -> None:
     request = plan.AdoptionRequest({"cp1": plane.survey(), "w1": KubesprayNode(tmp_path / "w1", "w1").survey()})
     assert plan.plan_adoption(request).refusals == []

@@ -284,3 +284,10 @@ def test_policies_that_flannel_ignores(manager: str, image: str, warns: bool) ->
     api = FakeApi({f"{POLICIES}/deny": policy, f"{DAEMON_SETS}/a": agent})
     assert [row.status for row in check_policies(api, ["flannel"])] == ["warn"] * warns
     assert not list(check_policies(api, ["cilium"]))
+
+
+@pytest.mark.parametrize(("mode", "runs", "warns"), [("ipvs", True, 1), ("ipvs", False, 0), ("nftables", True, 0)])
+def test_only_a_running_kube_proxy_in_ipvs_mode_gets_a_warning(mode: str, runs: bool, warns: int) -> None:
+    config = {"/api/v1/namespaces/kube-system/configmaps/kube-proxy": {"data": {"config.conf": f"mode: {mode}\n"}}}
+    found = problems({**config, **(BROKEN_PROXY if runs else {})})
+    assert [status for _check, status, text in found if "IPVS" in text] == ["warn"] * warns
