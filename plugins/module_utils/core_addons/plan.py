@@ -10,6 +10,7 @@ needs a record of what was applied. kubeadm replaces the objects in an upgrade, 
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
@@ -32,6 +33,7 @@ WORKLOADS = {
 CONFIG_KEYS = {COREDNS: "Corefile", KUBE_PROXY: "config.conf"}
 # kube-proxy has no readiness probe. Without a delay, a pod that is about to exit would let the rollout continue.
 PROXY_READY_SECONDS = 10
+NFTABLES_KERNEL = (5, 13)
 # kubeadm sets these, and kube_pod_cidr cannot change.
 PROXY_FIXED = ("apiVersion", "kind", "clusterCIDR")
 PROXY_FIELDS = (
@@ -64,6 +66,8 @@ class LiveAddons:
     kube_proxy: LiveAddon | None = None
     proxy_config: Document = field(default_factory=dict)
     unready_nodes: tuple[str, ...] = ()
+    # The kernel release of each node.
+    kernels: Mapping[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -74,6 +78,12 @@ class AddonChange:
     steps: tuple[str, ...] = ()
     patches: tuple[Patch, ...] = ()
     undo: tuple[Patch, ...] = ()
+    # What the operator must know about a step, by the name of its setting.
+    effects: Mapping[str, str] = field(default_factory=dict)
+
+    def describe(self, step: str) -> str:
+        effect = self.effects.get(step.partition(" ")[0])
+        return f"{self.name}: {step}. {effect}" if effect else f"{self.name}: {step}"
 
 
 @dataclass(frozen=True)
@@ -83,7 +93,7 @@ class CoreAddonsPlan:
 
     @property
     def steps(self) -> list[str]:
-        return [f"{change.name}: {step}" for change in self.changes for step in change.steps]
+        return [change.describe(step) for change in self.changes for step in change.steps]
 
 
 def merged(base: Document, over: Document) -> dict[str, Any]:
@@ -179,6 +189,27 @@ def _coredns(settings: CoreAddonSettings, live: LiveAddon) -> AddonChange:
     return _patched(change, corefile, spec, old_spec)
 
 
+def _mode(config: Document) -> str:
+    return str(config.get("mode") or "iptables")
+
+
+def _switch_effects(current: Document, desired: Document) -> str:
+    """kube-proxy deletes the rules of the old mode when it starts, before it has read the Services."""
+    old, new = _mode(current), _mode(desired)
+    if old == new:
+        return ""
+    connections = "break" if old == "ipvs" else "usually survive"
+    text = (
+        "Interruption: on one node at a time, new connections to Services fail until kube-proxy has written its new "
+        f"rules. Open connections to Services through that node {connections}"
+    )
+    if new == "nftables" and not desired.get("nodePortAddresses"):
+        text += ". NodePorts then answer only on each node's primary address, unless you set nodePortAddresses"
+    if old == "iptables":
+        text += ". NodePorts no longer answer on localhost"
+    return text
+
+
 def _kube_proxy(wanted: Document, live: LiveAddon, current: Document) -> AddonChange:
     applied = mapping(live.record.get("applied"))
     # kube-proxy cannot reach the API without the kubeconfig that kubeadm names.
@@ -190,16 +221,27 @@ def _kube_proxy(wanted: Document, live: LiveAddon, current: Document) -> AddonCh
     config = json.dumps(desired, indent=2, sort_keys=True) + "\n" if steps else live.config(KUBE_PROXY)
     delay = mapping(live.workload.get("spec")).get("minReadySeconds") or 0
     spec = {"minReadySeconds": max(delay, PROXY_READY_SECONDS)}
-    return _patched(AddonChange(KUBE_PROXY, live, wanted, tuple(steps)), config, spec, {})
+    change = AddonChange(KUBE_PROXY, live, wanted, tuple(steps), effects={"mode": _switch_effects(current, desired)})
+    return _patched(change, config, spec, {})
+
+
+def _is_too_old(kernel: str) -> bool:
+    found = re.match(r"(\d+)\.(\d+)", kernel)
+    return found is not None and (int(found[1]), int(found[2])) < NFTABLES_KERNEL
 
 
 def _proxy_obstacle(change: AddonChange, live: LiveAddons) -> str:
     """Why kube-proxy cannot be restarted safely, or ""."""
     applied_mode = "mode" in mapping(change.live.record.get("applied"))
-    old = live.proxy_config.get("mode") or "iptables"
+    old = _mode(live.proxy_config)
     new = change.applied.get("mode", "" if applied_mode else old) or "iptables"
     if {old, new} == {"iptables", "ipvs"}:
         return f"it would leave its {old} rules behind in {new} mode. Next: Switch to the nftables mode first"
+    # kube-proxy checks the kernel only after it has deleted the old rules.
+    outdated = [node for node, kernel in live.kernels.items() if _is_too_old(kernel)]
+    if outdated and old != new == "nftables":
+        needed = ".".join(map(str, NFTABLES_KERNEL))
+        return f"the nftables mode needs kernel {needed} or newer. Next: Upgrade the kernel of {host_list(outdated)}"
     if change.steps and live.unready_nodes:
         nodes = host_list(live.unready_nodes)
         return NextStep(

@@ -19,6 +19,7 @@ from ..errors import KubeadmError
 from ..kube.client import KubeApi, node_path
 from ..kube.cluster_info import KUBEADM_CONFIG, cluster_configuration
 from ..kube.node import read_node
+from ..kube.pod_templates import field_at
 from ..kube.spread import spread
 from .plan import (
     CONFIG_MAPS,
@@ -65,12 +66,15 @@ def read_live(api: KubeApi, settings: CoreAddonSettings) -> LiveAddons:
             return None
         return LiveAddon(workload, config_map, _document(record.get(name) or "", RECORD))
 
-    proxy = read(KUBE_PROXY, "proxy")
+    proxy, nodes = read(KUBE_PROXY, "proxy"), api.list(node_path())
     return LiveAddons(
         coredns=read(COREDNS, "dns"),
         kube_proxy=proxy,
         proxy_config=_document(proxy.config(KUBE_PROXY), KUBE_PROXY) if proxy else {},
-        unready_nodes=tuple(node.name for node in map(read_node, api.list(node_path())) if not node.ready),
+        unready_nodes=tuple(node.name for node in map(read_node, nodes) if not node.ready),
+        kernels={
+            node["metadata"]["name"]: field_at(node, "status", "nodeInfo", "kernelVersion") or "" for node in nodes
+        },
     )
 
 

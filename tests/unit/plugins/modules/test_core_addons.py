@@ -45,7 +45,7 @@ class Cluster(FakeApi):
             f"{CONFIG_MAPS}/coredns": {"metadata": {"resourceVersion": "1"}, "data": {"Corefile": COREFILE}},
             f"{CONFIG_MAPS}/kube-proxy": {"metadata": {"resourceVersion": "1"}, "data": {"config.conf": PROXY}},
         }
-        self.ready = "True"
+        self.ready, self.kernel = "True", "6.1.0-40-amd64"
         self.stalls = self.crashes = False
         self.on(f"GET {DNS}", self._workload).on(f"GET {DAEMONS}", self._workload)
         self.on("GET */nodes", self._nodes).on("GET */pods", self._pods)
@@ -61,7 +61,8 @@ class Cluster(FakeApi):
         }
 
     def _nodes(self, _request: ApiRequest) -> list[dict[str, Any]]:
-        return [{"metadata": {"name": "w1"}, "status": {"conditions": [{"type": "Ready", "status": self.ready}]}}]
+        status = {"conditions": [{"type": "Ready", "status": self.ready}], "nodeInfo": {"kernelVersion": self.kernel}}
+        return [{"metadata": {"name": "w1"}, "status": status}]
 
     def _pods(self, _request: ApiRequest) -> list[dict[str, Any]]:
         crashing = self.crashes and stock.RESTART_ANNOTATION in str(self.objects[DAEMONS])
@@ -88,7 +89,7 @@ EVERYTHING: dict[str, Any] = {
 
 def test_settings_are_applied_once_and_return_to_their_defaults_when_removed() -> None:
     cluster = Cluster()
-    assert cluster.site(**EVERYTHING)["steps"] == [
+    assert [step.partition(". Interruption:")[0] for step in cluster.site(**EVERYTHING)["steps"]] == [
         "kube-proxy: mode default -> nftables",
         "coredns: forward corp.example to 192.0.2.53, [2001:db8::53]:5353",
         "coredns: requests.cpu 100m -> none",
@@ -100,7 +101,7 @@ def test_settings_are_applied_once_and_return_to_their_defaults_when_removed() -
     assert cluster.objects[DAEMONS]["spec"]["minReadySeconds"] == 10
     assert not cluster.site(**EVERYTHING)["changed"]
 
-    assert "kube-proxy: mode nftables -> default" in cluster.site()["steps"]
+    assert "kube-proxy: mode nftables -> default. Interruption:" in str(cluster.site()["steps"])
     assert (cluster.resources, cluster.objects[DNS]["spec"]["replicas"]) == (stock.RESOURCES, 2)
     assert cluster.config("coredns") == COREFILE
     proxy = json.loads(cluster.config("kube-proxy"))
@@ -174,6 +175,30 @@ def test_kube_proxy_is_left_alone_with_a_reason(ready: str, config: dict[str, An
     cluster.ready = ready
     (note,) = cluster.site(kube_proxy=config)["notes"]
     assert (words in note, cluster.writes) == (True, [])
+
+
+@pytest.mark.parametrize(
+    ("old", "config", "words"),
+    [
+        ("ipvs", {"mode": "nftables"}, {"Interruption:", "break", "primary address"}),
+        ("ipvs", {"mode": "nftables", "nodePortAddresses": ["0.0.0.0/0"]}, {"Interruption:", "break"}),
+        ("", {"mode": "nftables"}, {"Interruption:", "primary address", "localhost"}),
+        ("", {"mode": "iptables"}, set()),
+    ],
+)
+def test_a_change_of_mode_states_its_effects(old: str, config: dict[str, Any], words: set[str]) -> None:
+    cluster = Cluster()
+    cluster.objects[f"{CONFIG_MAPS}/kube-proxy"]["data"]["config.conf"] = f"mode: '{old}'\n"
+    text = str(cluster.site(kube_proxy=config)["steps"])
+    assert {word for word in ("Interruption:", "break", "primary address", "localhost") if word in text} == words
+
+
+def test_an_old_kernel_prevents_only_the_switch_to_nftables() -> None:
+    cluster = Cluster()
+    cluster.kernel = "5.4.0-216-generic"
+    (note,) = cluster.site(kube_proxy={"mode": "nftables"})["notes"]
+    assert ("kernel 5.13 or newer. Next: Upgrade the kernel of w1" in note, cluster.writes) == (True, [])
+    assert cluster.site(kube_proxy={"conntrack": {"min": 1}})["changed"]
 
 
 def test_a_dns_server_that_kubeadm_does_not_manage_is_left_alone() -> None:
