@@ -229,7 +229,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, KubeadmError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.network_probes import resolve
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import is_ready
-from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import running_version
+from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import daemon_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import FLANNEL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import (
     causes,
@@ -265,9 +265,11 @@ def diagnose(
     probe: probe_pods.ProbePods | None,
     kubelets: KubeletProbe,
     nodes: Sequence[Mapping[str, Any]],
+    *,
+    daemon_sets: dict[str, Mapping[str, Any]],
 ) -> list[Row]:
     """The part of the full diagnosis that is repeated until the cluster has settled."""
-    rows = check_cluster_health(clients.client(), expected, nodes)
+    rows = check_cluster_health(clients.client(), expected, nodes, daemon_sets)
     if probe and probe.has_pods:
         ready = {node["metadata"]["name"] for node in nodes if is_ready(node)}
         rows += [probe_workload(clients.client(), probe.spec), *kubelets.rows(sorted(ready.intersection(probe.nodes)))]
@@ -299,13 +301,6 @@ def check_name(clients: ApiClients, url: str, checks: cluster.ClusterChecks) -> 
         responses = dict(zip(urls, pool.map(lambda one: clients.check_readyz(name, one, name), urls.values())))
     planes = {node.name: node.address for node in checks.nodes if node.name in checks.expected.control_planes}
     return check_endpoint_name(name, responses, planes)
-
-
-def flannel_version(clients: ApiClients) -> str:
-    try:
-        return running_version(clients.client(), FLANNEL)
-    except (ApiError, UnreachableError):
-        return ""
 
 
 def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
@@ -348,9 +343,10 @@ def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
         joined=tuple(params["joined"]),
         report_addons=params["report_addons"],
     )
+    daemon_sets: dict[str, Mapping[str, Any]] = {}
     if is_full:
         kubelets = KubeletProbe(clients.new_client, lambda: checks.ready_servers)
-        checks.diagnose = partial(diagnose, clients, expected, probe, kubelets)
+        checks.diagnose = partial(diagnose, clients, expected, probe, kubelets, daemon_sets=daemon_sets)
         checks.read_token_keys = cache(clients.read_token_keys)
         checks.turn = secrets.randbelow(1 << 30)
     try:
@@ -373,7 +369,7 @@ def run(params: dict[str, Any], check_mode: bool) -> dict[str, Any]:
         "rows": [row.result() for row in rows],
         "nodes": cluster.node_summaries(checks.nodes),
         "has_addons": checks.has_addons,
-        "flannel_version": flannel_version(clients) if is_full and checks.nodes and expected.pod_network else "",
+        "flannel_version": daemon_version(daemon_sets.get(FLANNEL, {})),
         "seconds": result.seconds,
         "notes": notes,
     }

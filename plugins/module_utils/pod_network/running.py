@@ -78,15 +78,10 @@ def parse_networks(raw: Mapping[str, Any]) -> RunningNetworks:
     return RunningNetworks(**known, nodes=nodes)
 
 
-def _version(daemon: Object) -> str:
+def daemon_version(daemon: Mapping[str, Any]) -> str:
+    """Empty if the DaemonSet's images have no version tag."""
     versions = [image_version(str(one.get("image"))) for one in containers(daemon)]
     return next((str(version) for version in versions if version), "")
-
-
-def running_version(api: NetworkApi, provider: str) -> str:
-    """Empty if the provider does not run, or its image has no version tag."""
-    namespace, name = DAEMONS[provider]
-    return _version(api.find(f"/apis/apps/v1/namespaces/{namespace}/daemonsets/{name}") or {})
 
 
 def is_inside(address: str, network: str) -> bool:
@@ -142,7 +137,7 @@ def read_networks(api: NetworkApi, pool: str = "", *, nodes: bool = False) -> Ob
     pool = str(config.get("cluster-pool-ipv4-cidr") or "") if config.get("ipam") == "cluster-pool" else pool
     using = _nodes(api.list("/api/v1/nodes"), api.pages("/api/v1/pods"), pool) if nodes else {}
     found = RunningNetworks(
-        versions={name: _version(daemon) for name, daemon in daemons.items() if daemon},
+        versions={name: daemon_version(daemon) for name, daemon in daemons.items() if daemon},
         pool=pool,
         is_second=config.get("custom-cni-conf") == "true",
         policies=len(api.list(POLICIES)) if nodes else 0,

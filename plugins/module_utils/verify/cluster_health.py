@@ -36,8 +36,14 @@ DNS_SERVICE = "/api/v1/namespaces/kube-system/services/kube-dns"
 LOG_QUERY = {"tailLines": "100", "sinceSeconds": "600", "limitBytes": "65536"}
 
 
-def check_cluster_health(api: KubeApi, expected: ExpectedCluster, nodes: Sequence[Object] | None = None) -> list[Row]:
-    """nodes: the Node objects, if the caller has already listed them."""
+def check_cluster_health(
+    api: KubeApi,
+    expected: ExpectedCluster,
+    nodes: Sequence[Object] | None = None,
+    daemon_sets: dict[str, Object] | None = None,
+) -> list[Row]:
+    """nodes: the Node objects, if the caller has already listed them. daemon_sets: receives those of the agents."""
+    daemon_sets = {} if daemon_sets is None else daemon_sets
     rows: list[Row] = []
     try:
         listed = api.list("/api/v1/nodes") if nodes is None else nodes
@@ -46,7 +52,7 @@ def check_cluster_health(api: KubeApi, expected: ExpectedCluster, nodes: Sequenc
         rows += [row for node in own for row in check_conditions(node)]
         rows += check_capacity(listed, known)
         rows += _check_control_plane(api)
-        rows += _check_system_pods(api, [read_node(node) for node in own], len(listed), expected)
+        rows += _check_system_pods(api, [read_node(node) for node in own], len(listed), expected, daemon_sets)
     except (ApiError, UnreachableError) as exc:
         status = "warn" if isinstance(exc, ApiError) and exc.status in REJECTED else "fail"
         found = f"the diagnosis is incomplete: {exc.what}: {exc.found}"
@@ -66,7 +72,7 @@ def _check_control_plane(api: KubeApi) -> Iterator[Row]:
 
 
 def _check_system_pods(
-    api: KubeApi, nodes: Sequence[Node], node_count: int, expected: ExpectedCluster
+    api: KubeApi, nodes: Sequence[Node], node_count: int, expected: ExpectedCluster, daemon_sets: dict[str, Object]
 ) -> Iterator[Row]:
     read_log = partial(read_pod_log, api, {node.name for node in nodes if node.ready or lacks_network(node.reason)})
     agents = []
@@ -74,6 +80,7 @@ def _check_system_pods(
         is_ours = expected.pod_network or agent == "kube-proxy"
         daemon_set = api.find(f"/apis/apps/v1/namespaces/{namespace}/daemonsets/{agent}") if is_ours else None
         agents += [agent] if daemon_set else []
+        daemon_sets[agent] = daemon_set or {}
         if daemon_set and not system_pods.is_complete(daemon_set, node_count):
             pods = api.list(f"/api/v1/namespaces/{namespace}/pods", {"labelSelector": label})
             yield from system_pods.check_agent(agent, pods, nodes, read_log)

@@ -291,3 +291,11 @@ def test_only_a_running_kube_proxy_in_ipvs_mode_gets_a_warning(mode: str, runs: 
     config = {"/api/v1/namespaces/kube-system/configmaps/kube-proxy": {"data": {"config.conf": f"mode: {mode}\n"}}}
     found = problems({**config, **(BROKEN_PROXY if runs else {})})
     assert [status for _check, status, text in found if "IPVS" in text] == ["warn"] * warns
+
+
+def test_the_caller_gets_the_daemon_sets_that_were_read() -> None:
+    flannel = {"metadata": {"name": "flannel"}, "status": {"numberReady": 2}}
+    api = FakeApi({**HEALTHY, "/apis/apps/v1/namespaces/kube-flannel/daemonsets/flannel": flannel})
+    daemon_sets: dict[str, Any] = {}
+    subject.check_cluster_health(api, EXPECTED, daemon_sets=daemon_sets)
+    assert daemon_sets["flannel"]["status"] == flannel["status"]
