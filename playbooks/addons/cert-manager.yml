@@ -3,7 +3,8 @@ name: cert-manager
 version: 1.21.1
 description: Issues and renews TLS certificates, for example from Let's Encrypt.
 namespace: cert-manager
-kubernetes: {oldest: "1.33", tested: "1.36"}
+# Upstream's range ends at 1.36. The lab has also run this release on 1.37.
+kubernetes: {oldest: "1.33", tested: "1.36", newest: "1.37"}
 sequential_upgrades: true
 after: [gateway-api]
 

@@ -4,7 +4,8 @@ version: 2.8.3
 description: Injects faults into the pods of namespaces that have the annotation chaos-mesh.org/inject=enabled.
 namespace: chaos-mesh
 namespace_labels: {pod-security.kubernetes.io/enforce: privileged}
-kubernetes: {oldest: "1.34"}
+# Upstream's range ends at 1.35. The lab has also run this release on 1.37.
+kubernetes: {oldest: "1.34", tested: "1.35", newest: "1.37"}
 # Without it, the chart generates new certificates each time it is rendered.
 requires: [cert-manager]
 

@@ -3,7 +3,8 @@ name: kyverno
 version: 1.19.0
 description: Validates, changes and generates objects according to your policies.
 namespace: kyverno
-kubernetes: {oldest: "1.33", tested: "1.35"}
+# Upstream's range ends at 1.35. The lab has also run this release on 1.36.
+kubernetes: {oldest: "1.33", tested: "1.35", newest: "1.36"}
 sequential_upgrades: true
 provides: [policy]
 

@@ -4,7 +4,7 @@ version: 1.20.6
 description: Replicated block and file storage with Ceph, on the disks that you name.
 namespace: rook-ceph
 namespace_labels: {pod-security.kubernetes.io/enforce: privileged}
-kubernetes: {oldest: "1.31", tested: "1.36"}
+kubernetes: {oldest: "1.31", newest: "1.36"}
 sequential_upgrades: true
 provides: [storage]
 # Ceph's images are based on Enterprise Linux.

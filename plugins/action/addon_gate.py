@@ -11,12 +11,18 @@ from dataclasses import asdict
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons import gates
-from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import REMOVING, read_records
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import REMOVING, AddonRecord, read_records
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.polling import SYSTEM_CLOCK
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.modules.addon_gate import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.controller_api import ControllerApiAction
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.catalog import supported_range
+
+
+def _summary(record: AddonRecord) -> dict[str, Any]:
+    supported = supported_range(record)
+    return {"name": record.name, "version": record.version, "kubernetes": asdict(supported) if supported else None}
 
 
 def check(api: KubeApi, options: Mapping[str, Any]) -> dict[str, Any]:
@@ -28,11 +34,7 @@ def check(api: KubeApi, options: Mapping[str, Any]) -> dict[str, Any]:
     addons = gates.gated(records, skipped)
     closed = gates.closed_gates(api, addons)
     return {
-        "installed": [
-            {"name": one.name, "version": one.version, "kubernetes": asdict(one.kubernetes) if one.kubernetes else None}
-            for one in records.values()
-            if one.state != REMOVING
-        ],
+        "installed": [_summary(record) for record in records.values() if record.state != REMOVING],
         "gated": [record.name for record in addons],
         "closed": [{"addon": one.addon, "found": str(one.unmet), "hint": one.unmet.condition.hint} for one in closed],
         "findings": [one.as_dict() for one in gates.gate_findings(closed, skipped, options["wait_seconds"])],

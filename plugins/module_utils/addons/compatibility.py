@@ -25,7 +25,7 @@ class KubernetesRange:
     oldest: str
     # Newer versions get a warning.
     tested: str = ""
-    # Upstream does not support newer versions, so they are refused.
+    # Newer versions are refused.
     newest: str = ""
 
     def too_old(self, version: Version) -> bool:

@@ -6,12 +6,15 @@
 from __future__ import annotations
 
 import os
+from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.compatibility import KubernetesRange, parse_range
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.install_order import install_order
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import VARIABLE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import AddonRecord
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.release import AddonRelease, parse_release
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.request import (
     AddonRequest,
@@ -63,6 +66,20 @@ def load(name: str) -> AddonRelease:
         found = exc.strerror or str(exc)
         step = SetVariable(VARIABLE).saying(f"Correct {VARIABLE}")
         raise InputError("Cannot read the add-on file", where=path, found=found, next_step=step) from exc
+
+
+def supported_range(record: AddonRecord) -> KubernetesRange | None:
+    """The range of an installed add-on. If its record has no upper limit, that of the same built-in release applies."""
+    recorded = record.kubernetes
+    if (recorded and recorded.newest) or record.name not in known_names():
+        return recorded
+    # load() would need jmespath.
+    path = FOLDER / f"{record.name}.yml"
+    (raw,) = load_manifest(path.read_bytes(), str(path))
+    if raw["version"] != record.version:
+        return recorded
+    built_in = parse_range(raw["kubernetes"], str(path))
+    return replace(recorded or built_in, newest=built_in.newest)
 
 
 def chosen(value: Any, *, for_bundle: bool = False) -> list[tuple[AddonRelease, AddonRequest]]:

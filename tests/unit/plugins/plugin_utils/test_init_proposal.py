@@ -16,6 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version impo
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.rules import INPUT, Chain, Rule
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.software_origin import KUBELET_UNIT
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init import review, text
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.files import write_inventory
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.machines import (
@@ -26,6 +27,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.machines impor
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal import Proposal, propose
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.specs import PLAYBOOKS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import ROLES
+from tests import page_commands
 from tests.unit.init_machines import machine, read_inventory
 from tests.unit.plugins.module_utils.preflight.test_preflight_firewall import only_ssh
 
@@ -286,6 +288,20 @@ def test_the_first_add_ons_support_the_pinned_version(addon: str) -> None:
     supported = parse_range(yaml.safe_load((PLAYBOOKS / "addons" / f"{addon}.yml").read_text())["kubernetes"], addon)
     version = parse_version(propose(three()).cluster["kube_version"])
     assert not any(limit(version) for limit in (supported.too_old, supported.too_new, supported.untested))
+
+
+def test_the_add_ons_of_the_tutorial_with_https_accept_the_pinned_version() -> None:
+    text = page_commands.section(PLAYBOOKS.parent / "docs" / "applications.md", "Add HTTPS")
+    (block,) = page_commands.blocks(text, "yaml")
+    ranges = {addon.name: addon.kubernetes for addon, _request in catalog.chosen(yaml.safe_load(block)["kube_addons"])}
+    version = parse_version(propose(three()).cluster["kube_version"])
+    assert {"traefik", "cert-manager"} <= set(ranges)
+    for name, supported in ranges.items():
+        assert supported
+        assert not supported.too_old(version)
+        assert not supported.too_new(version)
+        if supported.untested(version):
+            assert f"{name} is tested only up to Kubernetes {supported.tested}" in text
 
 
 def test_the_rules_come_from_the_same_variables_as_in_site() -> None:
