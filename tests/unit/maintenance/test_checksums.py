@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -10,7 +11,10 @@ from typing import Any, ClassVar
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.checksums import CHECKSUMS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import Download
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener
 from maintenance import checksums as subject
+from tests.unit.file_server import serving
 
 
 class Publishers:
@@ -75,3 +79,37 @@ def test_a_publisher_that_says_something_else_is_an_alarm(target: Path, capsys: 
 def test_the_table_is_as_the_command_writes_it() -> None:
     text = subject.TARGET.read_text()
     assert subject.render(CHECKSUMS, text) == text
+
+
+@pytest.mark.parametrize(
+    ("publishers", "status", "words"),
+    [
+        (Publishers(), 0, ": 0 problems"),
+        (Publishers("c" * 64), 1, "upstream has ccc"),
+        (Publishers(silent="dl.k8s.io"), 1, "returned 404"),
+    ],
+)
+def test_check_fails_on_any_problem_and_writes_nothing(
+    publishers: Publishers, status: int, words: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(subject, "manifests", dict)
+    assert subject.main(publishers, Path("/nonexistent/checksums.py"), ["--check"]) == status
+    assert words in capsys.readouterr().out
+
+
+def test_check_finds_a_missing_binary_and_a_changed_or_missing_manifest() -> None:
+    with serving() as server:
+        server.files = {"/runc.sha256": b"a" * 64, "/same": b"kind: A", "/changed": b"kind: B"}
+        server.pages = {"/page"}
+        binary = Download("runc", (server.url("/runc"),), "", 0, (server.url("/runc.sha256"),))
+        urls = map(server.url, ("/same", "/changed", "/missing", "/page"))
+        hashed = dict.fromkeys(urls, hashlib.sha256(b"kind: A").hexdigest())
+        found = list(subject.problems(HttpOpener(), {binary.urls[0]: binary}, hashed))
+    assert [line.split(": ")[0] for line in found] == list(map(server.url, ("/runc", "/missing", "/page", "/changed")))
+
+
+def test_the_files_of_add_ons_and_pod_networks_are_checked() -> None:
+    found = subject.manifests()
+    assert all(len(sha256) == 64 for sha256 in found.values())
+    for name in ("cert-manager", "metrics-server", "cilium", "calico"):
+        assert any(name in url for url in found)
