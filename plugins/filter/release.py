@@ -15,7 +15,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import clean
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources, pod_networks, versions
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.chosen_versions import Chosen, chosen_release
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.chosen_versions import (
+    Chosen,
+    chosen_release,
+    with_containerd,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 
@@ -47,7 +51,7 @@ def release_downloads(
     chosen: Chosen | None = None,
 ) -> list[dict[str, Any]]:
     """The files for hosts with these roles, in the format of release_files."""
-    chosen = {"containerd": containerd, **(chosen or {})}
+    chosen = with_containerd(chosen, containerd)
     options = {"packaged": packaged, "base": base, "checksums": checksums, "family": family, "chosen": chosen}
     rows: list[dict[str, Any]] = _call(files_of, kube_version, arch, roles, **options)
     return rows

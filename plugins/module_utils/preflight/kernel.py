@@ -99,8 +99,7 @@ def configuration(context: PreflightContext) -> Iterator[Finding]:
         if kernel.missing_options:
             found = f"kernel {kernel.release} was built without {', '.join(kernel.missing_options)}"
             yield fatal(host.name, CHECK, found, NextStep(boot, OR, ", or ", ignore))
-        version = tuple(map(int, re.findall(r"[0-9]+", kernel.release)[:2]))
-        if version and version < OLDEST_KERNEL:
+        if kernel.version and kernel.version < OLDEST_KERNEL:
             yield warning(host.name, CHECK, f"kernel {kernel.release} is older than any that Kubernetes supports", boot)
 
 

@@ -5,14 +5,13 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from dataclasses import replace
 from datetime import date, datetime, timezone
 
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import NextStep, Playbook, SetVariable
-from ..common.version import Version, image_version, known_version, parse_version
+from ..common.version import Version, known_version, parse_version
 from ..errors import InputError
 from ..releases.advisories import KUBERNETES, TABLE_DATE, newest_patch
 from ..releases.chosen_versions import (
@@ -26,7 +25,6 @@ from ..releases.chosen_versions import (
 )
 from ..releases.updates import find_update
 from ..releases.versions import DEFAULT_VERSION, RELEASES, for_new_clusters
-from ..site.facts import NodeInfo
 from ..site.inputs import CONTROL_PLANE
 from ..site.plan import NEW
 from ..site.systems import UBUNTU
@@ -79,12 +77,6 @@ def urgent_updates(context: PreflightContext) -> Iterator[Finding]:
         yield warning("", CHECK, update.found, update.setting(has_etcd_tag=bool(context.inputs.source.etcd_tag)))
 
 
-def _installed(node: NodeInfo, component: str) -> Version | None:
-    if component == ETCD:
-        return image_version(node.kubernetes.manifests.get(ETCD, ""))
-    return known_version(node.kubernetes.runc_version if component == RUNC else node.kubernetes.containerd_version)
-
-
 def older_than_the_cluster(context: PreflightContext) -> Iterator[Finding]:
     """A patch that was applied with -e is not in the inventory, so a new node would not get it."""
     joining = [host for host, _node in context.kubernetes_hosts() if context.plan.joins(host.name)]
@@ -94,7 +86,7 @@ def older_than_the_cluster(context: PreflightContext) -> Iterator[Finding]:
     planes = [] if context.inputs.source.etcd_tag else [host for host in joining if CONTROL_PLANE in host.groups]
     for component, hosts in ((CONTAINERD, joining), (RUNC, joining), (ETCD, planes)):
         offered = parse_version(getattr(context.release, component))
-        newest = max(filter(None, (_installed(node, component) for node in joined)), default=offered)
+        newest = max(filter(None, (node.kubernetes.version_of(component) for node in joined)), default=offered)
         if newest > offered and newest.series in supported_series(component):
             found = f"the inventory gives it {component} {offered}, but other nodes run {newest}"
             step = NextStep(SetVariable(VARIABLES[component], str(newest)))
@@ -107,7 +99,7 @@ def not_applied_yet(context: PreflightContext) -> Iterator[Finding]:
             continue
         chosen = parse_version(getattr(context.release, component))
         for host, node in context.kubernetes_hosts():
-            installed = _installed(node, component)
+            installed = node.kubernetes.version_of(component)
             if context.is_joined(host.name) and installed and installed < chosen:
                 found = f"{VARIABLES[component]} is {chosen}, but this run leaves {component} at {installed}"
                 yield warning(host.name, CHECK, found, NextStep("Run ", Playbook("upgrade_containerd")))
@@ -118,11 +110,11 @@ def stacked_apparmor_labels(context: PreflightContext) -> Iterator[Finding]:
     if not context.release:
         return
     for host, node in context.kubernetes_hosts():
-        kernel = tuple(map(int, re.findall(r"[0-9]+", node.kernel.release)[:2]))
+        kernel = node.kernel.version
         if node.os_base.line != UBUNTU or kernel < STACKING_KERNEL:
             continue
         is_joined = context.is_joined(host.name)
-        version = _installed(node, CONTAINERD) if is_joined else parse_version(context.release.containerd)
+        version = node.kubernetes.version_of(CONTAINERD) if is_joined else parse_version(context.release.containerd)
         if version is None:
             continue
         fixed = STACKING_CONTAINERD.get(version.series, min(STACKING_CONTAINERD.values()))

@@ -33,6 +33,11 @@ def supported_series(component: str) -> list[str]:
     return list(dict.fromkeys(version.series for version in sorted(map(parse_version, versions))))
 
 
+def with_containerd(chosen: Chosen | None, containerd: object) -> Chosen:
+    """Add the released option `containerd`, unless `chosen` has that component."""
+    return {CONTAINERD: containerd, **(chosen or {})}
+
+
 def parse_chosen(chosen: Chosen | None) -> dict[str, str]:
     """The versions that are set, without `v`."""
     return {component: _parse(component, str(value).strip()) for component, value in (chosen or {}).items() if value}

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import ipaddress
+import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
@@ -13,6 +14,7 @@ from urllib.parse import urlsplit
 
 from ..common import unchecked as read
 from ..common.addresses import Network, is_address
+from ..common.version import Version, image_version, known_version
 from ..etcd.cluster_status import EtcdStatus, is_stopped, parse_etcd_status
 from ..firewall.rules import Chain, parse_chains
 from ..host.second_manifests import SecondManifest, parse_second_manifests
@@ -145,6 +147,13 @@ class KubernetesFacts:
     def runs_api(self) -> bool:
         return "kube-apiserver" in self.manifests
 
+    def version_of(self, component: str) -> Version | None:
+        """The installed version of containerd, runc or a static pod."""
+        binaries = {"containerd": self.containerd_version, "runc": self.runc_version}
+        if component in binaries:
+            return known_version(binaries[component])
+        return image_version(self.manifests.get(component, ""))
+
 
 @dataclass(frozen=True)
 class KernelFacts:
@@ -154,6 +163,11 @@ class KernelFacts:
     missing_options: tuple[str, ...] = ()
     # Distribution packages with modules that it lacks. The kube_host role installs them.
     missing_packages: tuple[str, ...] = ()
+
+    @property
+    def version(self) -> tuple[int, ...]:
+        """The major and minor version. Empty if unknown."""
+        return tuple(map(int, re.findall(r"[0-9]+", self.release)[:2]))
 
 
 @dataclass(frozen=True)

@@ -143,15 +143,22 @@ class ContainerdUpgrade(NodeOperation):
         return [machine.name for machine in snapshot.nodes if machine.report and self._is_outdated(machine)]
 
     def _keeps(self, machine: Machine, name: str) -> bool:
-        return containerd.is_kept(name, _installed(machine, name), self.targets[name], may_roll_back=name in self.typed)
+        return containerd.is_kept(
+            name, machine.facts.kubernetes.version_of(name), self.targets[name], may_roll_back=name in self.typed
+        )
 
     def _is_outdated(self, machine: Machine) -> bool:
         # A runc that reports no version may be a deliberate wrapper, so it is no reason to drain a node.
-        if _installed(machine, RUNC) not in (None, self.targets[RUNC]) and not self._keeps(machine, RUNC):
+        if machine.facts.kubernetes.version_of(RUNC) not in (None, self.targets[RUNC]) and not self._keeps(
+            machine, RUNC
+        ):
             return True
         running = machine.node.runtime if machine.node else ""
         return containerd.needs_upgrade(
-            _installed(machine, CONTAINERD), self.targets[CONTAINERD], running, may_roll_back=CONTAINERD in self.typed
+            machine.facts.kubernetes.version_of(CONTAINERD),
+            self.targets[CONTAINERD],
+            running,
+            may_roll_back=CONTAINERD in self.typed,
         )
 
     def inputs(self, machine: Machine) -> dict[str, Any]:
@@ -177,7 +184,7 @@ class ContainerdUpgrade(NodeOperation):
         target = self.targets[name]
         nodes: dict[Version, list[Machine]] = {}
         for machine in snapshot.nodes:
-            installed = _installed(machine, name)
+            installed = machine.facts.kubernetes.version_of(name)
             if installed and installed > target and (self._keeps(machine, name) or machine.name in order.todo):
                 nodes.setdefault(installed, []).append(machine)
         for installed, machines in nodes.items():
@@ -188,11 +195,6 @@ class ContainerdUpgrade(NodeOperation):
             else:
                 step = NextStep(f"Remove -e {VARIABLES[name]} unless you want this")
                 yield warning(hosts, name, f"{name} is rolled back from {installed} to {target}", step)
-
-
-def _installed(machine: Machine, name: str) -> Version | None:
-    facts = machine.facts.kubernetes
-    return known_version(facts.runc_version if name == RUNC else facts.containerd_version)
 
 
 def _workers_too_early(control_planes: Collection[str], options: RollOptions) -> Finding:
@@ -208,7 +210,7 @@ def _runtime(machine: Machine, kept_settings: Collection[str] = ()) -> container
     lost = mapping(machine.report.get("upgrade")).get("containerd_lost_settings") or ()
     return containerd.NodeRuntime(
         machine.name,
-        _installed(machine, CONTAINERD),
+        machine.facts.kubernetes.version_of(CONTAINERD),
         known_version(machine.node.kubelet_version if machine.node else ""),
         tuple(str(name) for name in lost if name not in kept_settings),
     )

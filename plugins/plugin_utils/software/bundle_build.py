@@ -19,7 +19,10 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.software import HOST_PACKAGES, LB_PACKAGES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources, pod_networks, versions
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.chosen_versions import chosen_release
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.chosen_versions import (
+    chosen_release,
+    with_containerd,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_archive import (
     MANIFEST,
@@ -86,7 +89,7 @@ class BundleBuilder:
         self.display = display
         self.version, self.arch = str(params["kube_version"]), str(params["arch"])
         self.work = os.path.join(str(params["work"]), f"{self.version}-{self.arch}")
-        chosen = {"containerd": params.get("containerd"), **params.get("chosen", {})}
+        chosen = with_containerd(params.get("chosen"), params.get("containerd"))
         release = chosen_release(self.version, chosen)
         rows = files_of(
             self.version, self.arch, ROLES, base=params["base"], checksums=params["checksums"], chosen=chosen
