@@ -34,6 +34,12 @@ CHECKSUMS: dict[str, str] = {
     "https://dl.k8s.io/release/v1.37.3/bin/linux/arm64/kubectl": (
         "da160b41491cc5c5e575d78bb665810fb900f70fad666d834094b24ec56d304f"
     ),
+    "https://github.com/containerd/containerd/releases/download/v2.3.7/containerd-2.3.7-linux-amd64.tar.gz": (
+        "09a1b669ac6d21e7e24c3c33a9805b48987ba5845e8d88f039c47013a0c0025c"
+    ),
+    "https://github.com/containerd/containerd/releases/download/v2.3.7/containerd-2.3.7-linux-arm64.tar.gz": (
+        "e08530c6c8a23c612606da5d2832aed9bed8fc7f8c1b41df0f148a701b931d69"
+    ),
     "https://github.com/containerd/containerd/releases/download/v2.4.2/containerd-2.4.2-linux-amd64.tar.gz": (
         "35880c1dd4627e8ce56526bfabb39c144e83458ffdb197ce6f05d17d94d7d91e"
     ),
@@ -52,11 +58,29 @@ CHECKSUMS: dict[str, str] = {
     "https://github.com/containernetworking/plugins/releases/download/v1.9.1/cni-plugins-linux-arm64-v1.9.1.tgz": (
         "56171987d3947707c3563db2f4001bccaf50fd63468611b9f3cbecb1375ee7ec"
     ),
+    "https://github.com/etcd-io/etcd/releases/download/v3.5.32/etcd-v3.5.32-linux-amd64.tar.gz": (
+        "83532f9290ee89106c4c9d0467220f65623c1faadaab800d727f7beccce4d7dd"
+    ),
+    "https://github.com/etcd-io/etcd/releases/download/v3.5.32/etcd-v3.5.32-linux-arm64.tar.gz": (
+        "89f3ec49bc026c77ab5862c34f0623f09b48ec75e659082c92829669c6e36b3c"
+    ),
+    "https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-amd64.tar.gz": (
+        "5025b5b24d81a9616b6e284ccd439b9a3df055ef8fdcdc142af3ec8f6a3b3c95"
+    ),
+    "https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-arm64.tar.gz": (
+        "0764c5c0acef155f4bfa0487791cc5776adef66315bf16ec0653883bfd463a90"
+    ),
     "https://github.com/etcd-io/etcd/releases/download/v3.6.14/etcd-v3.6.14-linux-amd64.tar.gz": (
         "ffe840ff9295808e88cce2794a18a5ac87f12a5203c8314d0bf6aa119b41bac5"
     ),
     "https://github.com/etcd-io/etcd/releases/download/v3.6.14/etcd-v3.6.14-linux-arm64.tar.gz": (
         "fa1b80565ee6fc2df1ae6f57a508b221f3ecc7d591c317c581cd8281b0842b3e"
+    ),
+    "https://github.com/etcd-io/etcd/releases/download/v3.6.16/etcd-v3.6.16-linux-amd64.tar.gz": (
+        "c8c0d96d8292ef085deabbf735e9561d3d396768e4d606df005aa25964f21911"
+    ),
+    "https://github.com/etcd-io/etcd/releases/download/v3.6.16/etcd-v3.6.16-linux-arm64.tar.gz": (
+        "ad756ff27ba21e3488cfb84d00f3f4ad8d9b60a93e20f5be5b230a4aab1dc053"
     ),
     "https://github.com/etcd-io/etcd/releases/download/v3.6.5/etcd-v3.6.5-linux-amd64.tar.gz": (
         "66bad39ed920f6fc15fd74adcb8bfd38ba9a6412f8c7852d09eb11670e88cac3"

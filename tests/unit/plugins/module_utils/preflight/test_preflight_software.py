@@ -8,6 +8,7 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.software import HOST_PACKAGES, LB_PACKAGES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_list
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import read_origin
 from tests.consistency.repo import ROOT, load
 from tests.unit.plugins.module_utils.fake_host import FakeHost
@@ -40,6 +41,16 @@ def test_checksums_that_only_the_publisher_knows_are_told(monkeypatch: pytest.Mo
         assert name in finding.found
     world.cluster["kube_source_checksums"] = {"https://h/a": "a" * 63}
     assert "64 hexadecimal digits" in world.only_finding("input").next_step
+
+
+def test_the_default_files_cause_no_warning_about_checksums() -> None:
+    world = blank()
+    world.cluster |= {"kube_source": "public", "kube_version": DEFAULT_VERSION}
+    assert world.findings("source") == []
+    world.cluster["kube_runc_version"] = "1.5.99"
+    assert "known for runc.amd64, so" in world.only_finding("source", "warning").found
+    world.cluster["kube_source_packages"] = False
+    assert "cni-plugin-flannel" in world.only_finding("source", "warning").found
 
 
 @pytest.mark.parametrize(("source", "fatal"), [("bundle", 1), ("public", 0)])
