@@ -40,10 +40,10 @@ RELEASES: dict[str, Release] = {
     "1.37.3": Release("1.37.3", etcd="3.7.3", coredns="1.14.6", pause="3.10.2", agnhost="2.66.1"),
     "1.36.3": Release("1.36.3", etcd="3.6.16", coredns="1.14.2", pause="3.10.2", agnhost="2.63.0"),
     "1.35.4": Release("1.35.4", etcd="3.6.14", coredns="1.13.1", pause="3.10.1", agnhost="2.59"),
-    "1.34.3": Release("1.34.3", etcd="3.6.5", coredns="1.12.1", pause="3.10.1", agnhost="2.59"),
-    "1.34.0": Release("1.34.0", etcd="3.6.5", coredns="1.12.1", pause="3.10.1", agnhost="2.59"),
-    "1.33.4": Release("1.33.4", etcd="3.5.32", coredns="1.12.0", pause="3.10", agnhost="2.53", containerd="2.3.7"),
-    "1.32.3": Release("1.32.3", etcd="3.5.32", coredns="1.11.3", pause="3.10", agnhost="2.53", containerd="2.3.7"),
+    "1.34.3": Release("1.34.3", etcd="3.6.14", coredns="1.12.1", pause="3.10.1", agnhost="2.59"),
+    "1.34.0": Release("1.34.0", etcd="3.6.14", coredns="1.12.1", pause="3.10.1", agnhost="2.59"),
+    "1.33.4": Release("1.33.4", etcd="3.5.33", coredns="1.12.0", pause="3.10", agnhost="2.53", containerd="2.3.7"),
+    "1.32.3": Release("1.32.3", etcd="3.5.33", coredns="1.11.3", pause="3.10", agnhost="2.53", containerd="2.3.7"),
     "1.38.0-rc.0": Release("1.38.0-rc.0", etcd="3.7.3", coredns="1.15.0", pause="3.10.2", agnhost="2.67.0"),
 }
 # The version that the lab runs by default.

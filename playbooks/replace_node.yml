@@ -62,9 +62,14 @@
     kube_bundle_arch: "{{ __kube_preflight_node.node.release_arch }}"
     kube_bundle_os_family: "{{ __kube_preflight_node.node.os.family }}"
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
+    __kube_bundle_kept: "{{ __kube_preflight_plan.plan.versions.kept | default({}) }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Software | Copy the software
       ansible.builtin.import_tasks: tasks/software/fetch.yml
+
+    - name: Software | Check that the bundle has the cluster's images
+      ansible.builtin.import_tasks: tasks/site/check_bundle.yml
 
 - name: Monitoring | Silence the alerts of a machine that is removed first
   hosts: "{{ groups['kube_removal_first_through'] | default([]) }}"

@@ -51,6 +51,7 @@
         config: "{{ __kube_control_plane_init_documents }}"
       vars:
         kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls if __cluster.external_etcd else [] }}"
+        __kube_control_plane_kept_etcd: &kept_etcd "{{ __plan.plan.kept_etcd }}"
       check_mode: true
       changed_when: false # a dry run
       when: inventory_hostname in __plan.plan.control_planes
@@ -71,6 +72,7 @@
     roll_change: restart/node
     service_before_uncordon: "{{ 'restart/approve_serving' if kube_kubelet_serving_certificates | bool else '' }}"
     kube_control_plane_restart_pods: "{{ lookup('quorum.kubeadm.option', 'restart_pods') | quorum.kubeadm.as_list }}"
+    __kube_control_plane_kept_etcd: *kept_etcd
     # Certificates are left to the renew_certificates playbook.
     kube_control_plane_renew_certificates: false
     kubelet_restart: "{{ lookup('quorum.kubeadm.option', 'restart_kubelet') }}"

@@ -68,6 +68,8 @@
 
     - name: Software | Check the version of etcd
       ansible.builtin.import_tasks: tasks/software/check_etcd.yml
+      vars:
+        software_etcd: "{{ '' if 'kube_control_plane_etcd_image_tag' in hostvars[inventory_hostname] else __plan.plan.etcd_target }}"
 
 - name: Software | Copy the release to the workers
   hosts: "{{ groups['kube_upgrade_worker'] | default([]) }}"

@@ -51,6 +51,8 @@
 
     - name: Software | Check the version of etcd
       ansible.builtin.import_tasks: tasks/software/check_etcd.yml
+      vars:
+        software_etcd: "{{ kube_version | quorum.kubeadm.as_version | quorum.kubeadm.release_component('etcd') }}"
 
 - name: Snapshot | Take an etcd snapshot before the first change
   hosts: "{{ groups['kube_upgrade_etcd_snapshot'] | default([]) }}"

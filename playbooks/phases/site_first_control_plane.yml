@@ -98,6 +98,7 @@
   vars:
     kube_receipts: "{{ __site.receipts }}"
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
+    __kube_bundle_kept: "{{ __kube_preflight_plan.plan.versions.kept }}"
     kube_control_plane_schedulable: "{{ __site.schedulable }}"
     kube_control_plane_etcd_endpoints: "{{ __site.etcd.endpoints }}"
     kube_control_plane_etcd_host: "{{ __site.etcd.ca_host }}"

@@ -225,7 +225,8 @@
         rolespec_validate: false
 
 - name: Software | Copy it to every host before any service changes
-  hosts: "{{ [] if site_prepared | default(false) else groups['kube_site_fetch'] | default([]) }}"
+  hosts: >-
+    {{ [] if site_prepared | default(false) else groups['kube_site_fetch'] | default(groups['kube_site_has_bundle'] | default([])) }}
   gather_facts: false
   any_errors_fatal: true
   vars:
@@ -233,10 +234,15 @@
     kube_bundle_arch: "{{ __kube_preflight_node.node.release_arch }}"
     kube_bundle_os_family: "{{ __kube_preflight_node.node.os.family }}"
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
+    __kube_bundle_kept: "{{ __kube_preflight_plan.plan.versions.kept }}"
     kube_bundle_urls: "{{ __site.bundle_urls }}"
+  roles: [quorum.kubeadm.kube]
   tasks:
     - name: Software | Copy the software
       ansible.builtin.import_tasks: ../tasks/software/fetch.yml
+
+    - name: Software | Check that the bundle has the cluster's images
+      ansible.builtin.import_tasks: ../tasks/site/check_bundle.yml
 
 - name: Software | Stop sharing the bundle
   hosts: *sharing
@@ -263,6 +269,7 @@
     kube_bundle_arch: "{{ __kube_preflight_node.node.release_arch }}"
     kube_bundle_os_family: *os_family
     kube_bundle_roles: "{{ __cluster.software_roles[inventory_hostname] }}"
+    __kube_bundle_kept: "{{ __kube_preflight_plan.plan.versions.kept }}"
     etcd_started: "{{ __site.etcd.started }}"
     containerd_restarts: "{{ __site.restarts }}"
     kubelet_os_family: *os_family

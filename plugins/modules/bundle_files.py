@@ -15,7 +15,8 @@ author:
 description:
   - Verifies the SHA-256 sums of all files and image archives for the host's roles before it installs the first file.
   - Files are replaced atomically. Running processes are not restarted.
-  - A node that has joined a cluster keeps its containerd and runc versions, unless they are listed in O(only).
+  - A node that has joined a cluster keeps its containerd and runc versions, and an external etcd member its etcd,
+    unless they are listed in O(only).
   - For a release that M(quorum.kubeadm.release_files) has downloaded, keeps the binaries that packages provide.
   - If O(only) lists runc, other copies that precede it in systemd's C(PATH) are replaced with links to it.
   - Caches checksums and versions in C(/var/lib/quorum-kubeadm/bundle.json), so a second run does not have to read
@@ -45,6 +46,13 @@ options:
   containerd:
     description: The same for containerd alone, unless O(versions) has that key.
     type: str
+  images:
+    description: Refuse a bundle that has the image C(flannel) or C(etcd) only in another version than this one.
+    type: dict
+  images_run:
+    description: Whether the cluster already runs O(images), so that no variable can select the bundle's versions.
+    type: bool
+    default: false
 extends_documentation_fragment:
   - quorum.kubeadm.receipt
   - quorum.kubeadm.attributes
@@ -92,6 +100,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host import receipt
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, labeller
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle import ROLES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import install_bundle
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_versions import check_images
 
 SPEC: dict[str, Any] = {
     "source": {"type": "str", "required": True},
@@ -99,6 +108,8 @@ SPEC: dict[str, Any] = {
     "roles": {"type": "list", "elements": "str", "choices": list(ROLES), "required": True},
     "versions": {"type": "dict"},
     "containerd": {"type": "str"},
+    "images": {"type": "dict"},
+    "images_run": {"type": "bool", "default": False},
     "only": {"type": "list", "elements": "str"},
     "receipt": receipts.OPTION,
 }
@@ -108,6 +119,7 @@ def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
     try:
         host = Host()
+        check_images(host, module.params)
         result = install_bundle(host, module.params, effects=not module.check_mode, label=labeller(module))
         receipts.store(host, "bundle_files", module.params, effects=not module.check_mode)
     except KubeadmError as exc:

@@ -52,7 +52,7 @@ network:
       C(agent_down) are true if it has Cilium's taint, and if its Cilium agent is not ready.
   returned: success
   type: dict
-  sample: {versions: {flannel: 0.28.4}, other_releases: [], pool: "", is_second: false, policies: 0, nodes: {}}
+  sample: {versions: {flannel: 0.28.11}, other_releases: [], pool: "", is_second: false, policies: 0, nodes: {}}
 """
 
 from typing import Any

@@ -14,6 +14,10 @@
     kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
     roles: "{{ __cluster.software_roles[inventory_hostname] }}"
     versions: {flannel: "{{ kube_flannel_version }}"}
+    images:
+      flannel: >-
+        {{ kube_version | quorum.kubeadm.as_version | quorum.kubeadm.release_component('flannel', kube_flannel_version)
+           if kube_cni == 'flannel' and 'kube_cni_flannel_image' not in hostvars[inventory_hostname] else '' }}
     # These are all the binaries in /opt/cni/bin.
     only:
       [bandwidth, bridge, dhcp, firewall, flannel, host-device, host-local, ipvlan, loopback, macvlan, portmap, ptp,

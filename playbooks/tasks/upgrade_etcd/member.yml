@@ -5,6 +5,7 @@
     source: "{{ kube_bundle_dir }}"
     kube_version: "{{ kube_version | quorum.kubeadm.as_version }}"
     roles: [etcd]
+    only: [etcd, etcdctl, etcdutl, kubeadm]
 
 - name: upgrade_etcd | member | Restart the member
   ansible.builtin.include_role:

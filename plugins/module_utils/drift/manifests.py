@@ -159,6 +159,9 @@ def _compare(host: str, component: str, running: Settings, stored: Settings, des
         origin = PENDING if is_pending else origin_of(current, stored.get(name), wanted)
         if origin != PENDING:
             yield replace(found, origin=origin, keep=_keep(component, name, current))
+        elif (component, name, current) == ("etcd", "image", stored.get(name)):
+            # rolling_restart keeps the version that the cluster has stored.
+            yield replace(found, playbook="upgrade")
         else:
             yield replace(found, playbook=SITE) if name == ETCD_SERVERS else found
 

@@ -91,7 +91,7 @@ def removals(context: PreflightContext) -> Iterator[Finding]:
             )
 
 
-def _running(context: PreflightContext) -> dict[str, Version]:
+def running_members(context: PreflightContext) -> dict[str, Version]:
     """The members' versions by name."""
     members = [member for _host, node in context.etcd_machines() if node.etcd for member in node.etcd.members]
     versions = {member.name: known_version(member.version) for member in members}
@@ -102,7 +102,7 @@ def member_versions(context: PreflightContext) -> Iterator[Finding]:
     desired = context.inputs.version
     if context.plan.etcd.topology != EXTERNAL or not desired or desired.series not in RELEASES:
         return
-    for name, version in sorted(_running(context).items()):
+    for name, version in sorted(running_members(context).items()):
         verdict = skew.etcd_with_kubernetes(version, desired)
         if not verdict.allowed:
             yield fatal(
@@ -116,7 +116,7 @@ def joining_versions(context: PreflightContext) -> Iterator[Finding]:
     desired = context.inputs.version
     if not joining or not context.release:
         return
-    newest, offered = max(_running(context).values(), default=None), parse_version(context.release.etcd)
+    newest, offered = max(running_members(context).values(), default=None), parse_version(context.release.etcd)
     if newest and newest.minors_after(offered) > 0:
         found = f"kube_version {desired} installs etcd {offered}, which cannot join members running {newest}"
         step = "Upgrade Kubernetes first, to the version that etcd was upgraded for"
@@ -128,7 +128,7 @@ def chosen_member_version(context: PreflightContext) -> Iterator[Finding]:
     if not context.release or not context.inputs.source.chosen.get("etcd") or context.inputs.rules.restores:
         return
     chosen = parse_version(context.release.etcd)
-    older = [name for name, version in _running(context).items() if version < chosen]
+    older = [name for name, version in running_members(context).items() if version < chosen]
     if older:
         found = f"kube_etcd_version is {chosen}, but the member runs an older etcd, and site never upgrades"
         step = NextStep(Playbook("upgrade_etcd", kube_version=str(context.inputs.version)))

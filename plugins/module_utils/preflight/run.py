@@ -39,6 +39,7 @@ from .connections import Probe, plan_probes
 from .context import PreflightContext
 from .forecast import after_removal
 from .ignored_files import check_ignored_files
+from .kept_versions import SiteVersions, plan_versions
 from .kubelet import check_cloud_provider
 from .kubespray import check_variables as check_kubespray_variables
 from .packet_filter import FilterPlan, plan_filters
@@ -77,6 +78,7 @@ class PreflightResult:
     # The connections to test, by source.
     probes: Mapping[str, list[Probe]] = field(default_factory=dict)
     filters: FilterPlan = field(default_factory=FilterPlan)
+    versions: SiteVersions = field(default_factory=SiteVersions)
 
     @property
     def fatal(self) -> tuple[Finding, ...]:
@@ -147,7 +149,8 @@ def run_preflight(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping
         machines = {host.name for host, _node in context.etcd_machines()}
         every = {finding for finding in every if not (finding.host in machines and finding.check in MEMBER_CHECKS)}
     ordered = tuple(sorted({*every, *others}, key=_order))
-    return PreflightResult(inputs, plan, ordered, openings, plan_probes(context), filters)
+    versions = plan_versions(context, has_flannel_image=bool(raw_inputs.get("has_flannel_image")))
+    return PreflightResult(inputs, plan, ordered, openings, plan_probes(context), filters, versions)
 
 
 def find(raw_inputs: Mapping[str, Any], raw_nodes: Mapping[str, Mapping[str, Any]]) -> list[Finding]:

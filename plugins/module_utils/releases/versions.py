@@ -56,7 +56,6 @@ _STARTING_POINT = {**_COMMON, "containerd": CONTAINERD_STEPS["2.3"], "containerd
 # pre-releases are for evaluation.
 DEFAULT_VERSION = "1.37.3"
 # etcd 3.6.11 and newer can add a member while another one is down. Tested with 3.6.14 and 3.6.16.
-# 1.34 uses kubeadm's default, because its bundle has not been tested.
 # `python3 -m maintenance.release VERSION` adds and updates releases.
 RELEASES = {
     "1.38": ComponentVersions(
@@ -96,7 +95,7 @@ RELEASES = {
         **{**_COMMON, "containerd_min": "1.7.28"},
     ),
     "1.34": ComponentVersions(
-        etcd="3.6.5",
+        etcd="3.6.14",
         # This is the minimum for the latest patch; 1.34.0 accepted 3.5.21.
         etcd_min="3.5.24",
         coredns="1.12.1",
@@ -108,7 +107,7 @@ RELEASES = {
     # Both have an etcd that can be upgraded to 3.6, which kubeadm's default cannot. etcd_min is that of kubeadm 1.32.2,
     # so that a cluster can still get nodes while it runs the etcd that it was created with.
     "1.33": ComponentVersions(
-        etcd="3.5.32",
+        etcd="3.5.33",
         etcd_min="3.5.11",
         coredns="1.12.0",
         pause="3.10",
@@ -117,7 +116,7 @@ RELEASES = {
         **_STARTING_POINT,
     ),
     "1.32": ComponentVersions(
-        etcd="3.5.32",
+        etcd="3.5.33",
         etcd_min="3.5.11",
         coredns="1.11.3",
         pause="3.10",
@@ -127,6 +126,7 @@ RELEASES = {
     ),
 }
 REGISTRY = "registry.k8s.io"
+FLANNEL_IMAGE = "ghcr.io/flannel-io/flannel:v"
 COMPONENTS = tuple(item.name for item in fields(ComponentVersions))
 
 
@@ -234,7 +234,7 @@ def images(
         f"{repository}/coredns{'/coredns' if repository == REGISTRY else ''}:v{release.coredns}",
         # For the probe pods of verify.
         f"{repository}/e2e-test-images/agnhost:{release.agnhost}",
-        *([f"ghcr.io/flannel-io/flannel:v{release.flannel}"] if flannel else []),
+        *([FLANNEL_IMAGE + release.flannel] if flannel else []),
     ]
     if control_plane:
         servers = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")

@@ -35,6 +35,7 @@ STORED = {
     "cilium": ("/api/v1/namespaces/kube-system/configmaps/cilium-config", ""),
     "calico": ("/api/v1/namespaces/kube-system/configmaps/calico-config", ""),
 }
+FLANNEL = "/apis/apps/v1/namespaces/kube-flannel/daemonsets/flannel"
 # The keys that define a pod network's transport and address allocation.
 NETWORK_KEYS = ("routing-mode", "calico_backend", "ipam", "cluster-pool-ipv4-cidr")
 
@@ -43,6 +44,8 @@ def read_stored(api: KubeApi, names: tuple[str, ...] = tuple(STORED)) -> dict[st
     """The cluster's stored configurations, without secrets. A missing or unreadable one is null."""
     found = {name: api.find(STORED[name][0]) for name in names}
     stored: dict[str, Any] = {name: _configuration(found[name], STORED[name][1]) for name in names}
+    if flannel := api.find(FLANNEL):
+        stored["flannel_image"] = flannel["spec"]["template"]["spec"]["containers"][0]["image"]
     kubeconfig = ((found.get("kube_proxy") or {}).get("data") or {}).get("kubeconfig.conf")
     return stored | ({"kube_proxy_server": yaml_scalar(kubeconfig, "server")} if kubeconfig else {})
 

@@ -75,6 +75,7 @@ class RunningSettings:
     pod_network: tuple[str, str] = ("", "")
     pod_pool: str = ""
     flannel_port: str = ""
+    flannel_image: str = ""
     # How each file of the components differs from the inventory, by path.
     file_changes: Mapping[str, str] = field(default_factory=dict)
     # Host paths of the inventory's volumes that do not exist.
@@ -171,6 +172,7 @@ def _parse_running(node: Document) -> RunningSettings:
         pod_network=_running_network(stored),
         pod_pool=_running_pool(mapping(stored.get("cilium"))),
         flannel_port=_running_port(mapping(stored.get("flannel"))),
+        flannel_image=str(stored.get("flannel_image") or ""),
         file_changes=mapping(files.get("changes")),
         missing_paths=tuple(items(files.get("missing"))),
         copied_paths=tuple(items(files.get("copied"))),

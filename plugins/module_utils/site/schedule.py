@@ -111,6 +111,7 @@ class SiteSchedule:
             "eviction_guard": self._in(PREPARE).intersection(layout["control_planes"]),
             "etcd_configured": self._in(PREPARE) & self._in(f"etcd_{ETCD_KEEP}"),
             "packet_filter": set(self._filters.get("changes", ())),
+            "has_bundle": set() if request.software.fetched else first | joining,
             "new_cluster": present if first else set(),
             "load_balancer": {name for name in present & set(layout["load_balancers"]) if not self._is_serving(name)},
             **self._proxy_groups(),

@@ -9,7 +9,7 @@ import posixpath
 from collections.abc import Iterator, Mapping
 
 from ..common.unchecked import mapping
-from ..common.version import image_version, known_version
+from ..common.version import Version, image_version, known_version
 from ..kubeadm import components, tolerations
 from ..kubeadm.component_files import directory
 from .foreign import OWN_FLAG
@@ -55,10 +55,15 @@ def differing_flags(stored: Flags, wanted: Flags) -> list[str]:
     return [f"--{name}" for name in sorted({*stored, *wanted}) if stored.get(name) != wanted.get(name)]
 
 
+def stored_etcd(cluster: Document) -> Version | None:
+    """The version of stacked etcd that a joining control plane gets."""
+    tag = mapping(mapping(cluster.get(ETCD)).get("local")).get("imageTag")
+    return image_version(f"{ETCD}:{tag or ''}")
+
+
 def is_etcd_outdated(cluster: Document, image: str) -> bool:
     """A newer stored version is not a problem: an adopted cluster stores the one of its release."""
-    tag = mapping(mapping(cluster.get(ETCD)).get("local")).get("imageTag")
-    stored, running = image_version(f"{ETCD}:{tag or ''}"), image_version(image)
+    stored, running = stored_etcd(cluster), image_version(image)
     return bool(stored and running and stored < running)
 
 

@@ -49,15 +49,12 @@ class InstallPlan:
         return copies + [f"set mode of {f.install} to {f.mode:04o}" for f in self.modes]
 
 
-def has_newer_etcd(host: Host, cache: FileCache, offered: str | None) -> bool:
-    """Whether this host has data from a newer etcd, which an older one could not read.
-
-    External etcd is upgraded before Kubernetes. In between, the inventory still specifies the older release.
-    """
+def keeps_etcd(host: Host, cache: FileCache, offered: str | None, *, upgrades: bool) -> bool:
+    """Only upgrade_etcd changes a member's version, and never to an older one, which could not read its data."""
     installed = cache.get(ETCD, "version")
     if not installed or not offered or not host.exists(ETCD_MEMBER):
         return False
-    return parse_version(installed) > parse_version(offered)
+    return parse_version(installed) > parse_version(offered) if upgrades else installed != offered
 
 
 def kept_runtime(host: Host, cache: FileCache, offered: Mapping[str, str]) -> tuple[str, ...]:
@@ -245,8 +242,8 @@ def install_bundle(host: Host, params: dict[str, Any], *, effects: bool, label: 
     check_versions(bundle, source, {"containerd": params.get("containerd"), **(params.get("versions") or {})})
     cache = FileCache(host, BUNDLE_STATE)
     files = select_files(host, bundle, params["roles"], params["only"])
-    if has_newer_etcd(host, cache, bundle.version_of(ETCD)):
-        # upgrade_etcd has already installed all binaries for etcd hosts, including kubeadm.
+    if keeps_etcd(host, cache, bundle.version_of(ETCD), upgrades=params["only"] is not None):
+        # upgrade_etcd installs all binaries for etcd hosts, including kubeadm.
         files = [file for file in files if "etcd" not in file.roles]
     if params["only"] is None:
         kept = kept_runtime(host, cache, bundle.versions)

@@ -12,6 +12,7 @@ from typing import Any
 from ..common.findings import Finding
 from ..common.report_rows import counted
 from ..common.unchecked import mapping
+from ..common.version import known_version, parse_version
 from ..errors import InputError
 from ..operation.checks import Snapshot
 from ..operation.duration import Pace
@@ -22,6 +23,7 @@ from ..operation.schedule import Roll, Work
 from ..operation.snapshot import CONTROL_PLANE, ETCD, WORKER
 from ..releases.versions import REGISTRY, images
 from ..site import maintenance as parts
+from ..site.stored_settings import stored_etcd
 from . import kubeadm_checks
 from .checks import UpgradeScope, advice, check
 from .node_checks import check_hosts, check_inventory
@@ -40,6 +42,8 @@ class UpgradeRequest:
     # The tag of stacked etcd, and its version if there is no tag. Without either, it gets the pinned version.
     etcd_tag: str = ""
     etcd_version: str = ""
+    # Whether that version is only the pinned one, which only an upgrade installs.
+    is_etcd_pinned: bool = False
     image_repository: str = REGISTRY
     allow_deprecated: bool = False
     # The kubeadm preflight checks to ignore.
@@ -52,7 +56,7 @@ class UpgradeRequest:
 def plan_upgrade(snapshot: Snapshot, request: UpgradeRequest) -> OperationPlan:
     operation = request.operation
     external_etcd = not any(ETCD in machine.roles for machine in snapshot.having(CONTROL_PLANE))
-    etcd = request.etcd_tag or request.etcd_version
+    etcd = request.etcd_tag or kept_etcd(snapshot, request) or request.etcd_version
     target = replace(UpgradeTarget.of(operation.version, external_etcd, etcd), restart_step=operation.STEP)
     nodes = nodes_to_upgrade(snapshot, operation.restarts(snapshot))
     scope = UpgradeScope(snapshot, nodes, target, has_etcd_tag=bool(request.etcd_tag))
@@ -63,6 +67,16 @@ def plan_upgrade(snapshot: Snapshot, request: UpgradeRequest) -> OperationPlan:
     return plan_roll(
         snapshot, request.options, due, work=work, own_plan=lambda roll: _UpgradePlanner(scope, request, roll).plan()
     )
+
+
+def kept_etcd(snapshot: Snapshot, request: UpgradeRequest) -> str:
+    """The patch release that the cluster has stored, if it is older than the pinned one and this is no upgrade."""
+    stored = stored_etcd(mapping(snapshot.api.report.get("cluster_configuration")))
+    if not stored or not request.is_etcd_pinned or request.operation.CHANGES_VERSION:
+        return ""
+    pinned = parse_version(request.etcd_version)
+    running = [known_version(member.version) or stored for member in snapshot.etcd.members]
+    return str(stored) if stored.series == pinned.series and max(running, default=stored) <= stored < pinned else ""
 
 
 def _work(scope: UpgradeScope, request: UpgradeRequest) -> Work:
@@ -199,6 +213,7 @@ class _UpgradePlanner:
             ),
             "target": self.version,
             "etcd_target": self.target.etcd,
+            "kept_etcd": kept_etcd(self.snapshot, self.request),
             "containerd_target": self.operation.containerd_target,
             "running": self.running,
             "old_images": {

@@ -35,6 +35,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.chosen_ver
     Chosen,
     check_etcd_tag,
     chosen_release,
+    with_containerd,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import REGISTRY, parse_kube_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import (
@@ -79,13 +80,14 @@ class Step(OperationStep):
 
     def plan_operation(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> OperationPlan:
         snapshot = read_snapshot(task_vars)
-        chosen = {CONTAINERD: options["containerd"], **options["chosen"]}
+        chosen = with_containerd(options["chosen"], options["containerd"])
         check_etcd_tag(chosen, options["etcd_tag"])
         request = UpgradeRequest(
             self._operation(options, chosen, snapshot.by_name, task_vars),
             self.roll_options(snapshot, task_vars),
             etcd_tag=options["etcd_tag"],
             etcd_version=chosen_release(options["version"], chosen).etcd,
+            is_etcd_pinned=not (options["etcd_tag"] or chosen.get("etcd")),
             image_repository=options["image_repository"],
             allow_deprecated=options["allow_deprecated"],
             ignored_checks=options["ignored_checks"],

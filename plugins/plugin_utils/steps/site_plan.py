@@ -59,6 +59,8 @@ Results:
             started.
         etcd_groups: The groups of each host for the plays on etcd.
         filters: The `changes` of the packet filters by host, and the options of `packet_filter_report`.
+        versions: The versions of flannel and etcd that are `kept` instead of the inventory's, those of the `images`
+            that a joining node starts, and whether the cluster `is_new`.
     inputs: For every host of the play a digest of everything that its tasks depend on (the roles' variables, the
         groups, the addresses, the collection itself). The modules that configure a host take it in their option
         `receipt`. Empty for a host that has a secret in these variables.
@@ -71,7 +73,7 @@ import contextlib
 import os
 import re
 from collections.abc import Mapping
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from datetime import datetime, timezone
 from pathlib import Path
 from typing import Any
@@ -264,6 +266,7 @@ class Step(StepAction):
             "ignored_files": ignored_files(variables),
             "monitors": monitor_addresses(variables),
             "pod_network": pod_network,
+            "has_flannel_image": "kube_cni_flannel_image" in inventory_variables(variables),
             "addons": self._addons(request, hosts, variables),
             **resolve_endpoint(request.cluster, hosts.facts),
             **read_without_control_planes(request.cluster, hosts.inputs, hosts.facts),
@@ -324,6 +327,7 @@ class Step(StepAction):
         site = preflight.plan
         values = {**site.as_dict(), "openings": preflight.openings, "probes": preflight.probes}
         values["filters"] = preflight.filters.as_dict()
+        values["versions"] = asdict(preflight.versions)
         if preflight.fatal:
             return OperationPlan(preflight.findings, values=values)
         text = report.plan_text(site.state, site.seed, site.etcd.describe(site.hosts), table_width(self._display))

@@ -5,7 +5,7 @@
     refs: >-
       {{ kube_version | quorum.kubeadm.as_version
          | quorum.kubeadm.release_images(kube_bundle_roles | quorum.kubeadm.as_list, kube_image_repository, kube_cni,
-                                                      kube_addons | quorum.kubeadm.as_list, chosen=__kube_chosen_versions) }}
+                                                      kube_addons | quorum.kubeadm.as_list, chosen=__kube_bundle_versions) }}
     # A private repository may lack the image of verify's probe pods, and the tags that a running node does not use.
     optional: >-
       {{ __kube_bundle_core if __kube_bundle_has_joined | default(false) else __kube_bundle_core | select('search', '/agnhost:') | list }}
@@ -13,5 +13,5 @@
     __kube_bundle_core: >-
       {{ kube_version | quorum.kubeadm.as_version
          | quorum.kubeadm.release_images(kube_bundle_roles | quorum.kubeadm.as_list, kube_image_repository, 'none',
-                                         chosen=__kube_chosen_versions) }}
+                                         chosen=__kube_bundle_versions) }}
   register: __kube_bundle_pulls

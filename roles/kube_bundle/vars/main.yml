@@ -3,12 +3,14 @@ __kube_bundle_os: "{{ lookup('ansible.builtin.file', role_path ~ '/vars/' ~ kube
 __kube_bundle_repository: >-
   {{ kube_version | quorum.kubeadm.as_version
      | quorum.kubeadm.release_repository(__kube_bundle_os.kube_bundle_repository_kind, kube_source_repository) }}
+# The plays of site pass the versions that a running cluster keeps.
+__kube_bundle_versions: "{{ __kube_chosen_versions | combine(__kube_bundle_kept | default({})) }}"
 __kube_bundle_downloads: >-
   {{ kube_version | quorum.kubeadm.as_version
      | quorum.kubeadm.release_downloads(kube_bundle_arch, kube_bundle_roles | quorum.kubeadm.as_list,
                                                      packaged=kube_source_packages | bool, base=kube_source_files,
                                                      checksums=kube_source_checksums | quorum.kubeadm.as_dict,
-                                                     family=kube_bundle_os_family, chosen=__kube_chosen_versions) }}
+                                                     family=kube_bundle_os_family, chosen=__kube_bundle_versions) }}
 __kube_bundle_proxy: >-
   {{ (kube_source_proxy | quorum.kubeadm.source_proxy({
         'urls': [kube_source_files, kube_source_repository],

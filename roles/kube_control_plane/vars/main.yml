@@ -59,7 +59,9 @@ __kube_control_plane_cluster:
   dns_domain: "{{ kube_dns_domain }}"
   coredns: "{{ kube_control_plane_coredns | bool }}"
   image_repository: "{{ kube_image_repository }}"
-  etcd_image_tag: "{{ kube_control_plane_etcd_image_tag }}"
+  # rolling_restart passes the version that the cluster keeps.
+  etcd_image_tag: >-
+    {{ __kube_control_plane_kept_etcd ~ '-0' if __kube_control_plane_kept_etcd | default('') else kube_control_plane_etcd_image_tag }}
   etcd_external: "{{ __kube_control_plane_etcd_external }}"
   encryption_algorithm: "{{ kube_control_plane_encryption_algorithm }}"
   certificate_days: "{{ kube_certificate_valid_days }}"

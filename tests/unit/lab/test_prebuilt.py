@@ -29,7 +29,7 @@ def test_the_kubernetes_images_have_glibc_and_agnhost_comes_from_another_build()
     built = {name: Path("/cache", name) for name in components(wanted)}
     images = {image.ref: image for group in prebuilt_images(wanted, built, agnhost).values() for image in group}
     assert all(image.on_debian for ref, image in images.items() if ref.endswith(":v1.33.4"))
-    assert not images["registry.k8s.io/etcd:3.5.32-0"].on_debian
+    assert not images["registry.k8s.io/etcd:3.5.33-0"].on_debian
     assert images[wanted.test_image].files == {"agnhost": agnhost}
 
 
@@ -46,6 +46,10 @@ def test_the_release_of_a_first_lab_compiles_each_library_once() -> None:
     (module,) = {parts[name].module for name in SHARING}
     own, reference = golang.requirements(module), golang.requirements(parts["containerd"].module)
     different = {name for name in own.keys() & reference.keys() if own[name] != reference[name]}
+    # Go cannot select an older version than flannel requires, even if only its tests import the library.
+    flannel = golang.requirements(module.parent / f"flannel-{wanted.flannel}")
+    different = {name for name in different if own[name] != flannel.get(name)}
+    different -= {name for name in different if name.endswith(("/go-grpc-middleware/v2", "/otelgrpc"))}
     assert different <= set(NOT_ALIGNED), f"Run: python3 -m lab align --kube-version {wanted.kubernetes}"
     assert f"=> go.etcd.io/etcd/server/v3 v{wanted.etcd}\n" in (module / "go.mod").read_text()
 

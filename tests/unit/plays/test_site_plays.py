@@ -15,6 +15,7 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.catalog import chosen
+from tests.unit import running_cluster
 from tests.unit.admin_kubeconfigs import admin_conf
 from tests.unit.plays.rehearsal import Rehearsal
 from tests.unit.plugins.module_utils.self_signed import self_signed
@@ -511,6 +512,32 @@ def test_in_a_restored_cluster_the_nodes_of_all_blank_machines_are_deleted_befor
     joined = ["cp2", "cp3", *WORKERS]
     assert [order.index(f"kube_node_absent {name}") < order.index(f"kubeadm {name}") for name in joined] == [True] * 4
     assert "kube_node_absent cp1" not in order
+
+
+@pytest.mark.parametrize("source", ["public", "bundle"])
+def test_a_joining_node_gets_the_flannel_that_the_cluster_runs(make: Make, source: str) -> None:
+    image = "ghcr.io/flannel-io/flannel:v0.28.4"
+
+    def change(world: World) -> None:
+        running = {"stored": {"cluster": {"kubernetesVersion": "v1.36.3"}, "flannel_image": image}}
+        world.nodes["cp1"] |= {"running": running, "desired": running_cluster.desired()}
+
+    plays = make(nodes=(*PLANES, "w1"), change=change)
+    plays.variables = {"kube_source": source}
+    plays.answers["bundle_files"] = {"w2": {"failed": True, "msg": "another flannel"}} if source == "bundle" else {}
+    plays.answers["release_images"] = {"*": {"failed": True, "msg": "end of the test"}}
+    plays.play("site")
+    assert ("another flannel" if source == "bundle" else "end of the test") in plays.output, plays.output
+    if source == "bundle":
+        (check,) = plays.of("bundle_files")
+        assert (check.arguments["images"]["flannel"], check.arguments["images_run"]) == ("0.28.4", True)
+        assert not plays.of("host_config")
+    else:
+        pulls = {
+            call.host: [ref for ref in call.arguments["refs"] if "flannel" in ref]
+            for call in plays.of("release_images")
+        }
+        assert pulls["w1"] == pulls["w2"] == [image], plays.output
 
 
 def test_no_control_plane_joins_if_another_one_cannot_get_its_images(make: Make) -> None:

@@ -162,7 +162,8 @@ def test_an_external_etcd_is_upgraded_with_the_leader_last(tmp_path: Path) -> No
     plays.play("upgrade_etcd", "-e", f"kube_version={NEW}")
     assert [call.host for call in plays.of("etcd_snapshot")] == ["etcd3"], plays.output
     steps = [(call.host, call.module) for call in plays.calls if call.module in ("etcd_gate", "bundle_files")]
-    assert list(dict.fromkeys(steps)) == [
+    assert set(steps[:2]) == {("etcd1", "bundle_files"), ("etcd3", "bundle_files")}, "the bundle is checked first"
+    assert list(dict.fromkeys(steps[2:])) == [
         *(("etcd3", "etcd_gate"), ("etcd3", "bundle_files")),
         *(("etcd1", "etcd_gate"), ("etcd1", "bundle_files")),
     ], plays.output
@@ -235,6 +236,20 @@ def test_each_drain_waits_for_the_gates_and_a_closed_one_stops_the_run(tmp_path:
         if (call.module, call.arguments.get("state")) in (("addon_gate", None), ("kube_drain", "drained"))
     ]
     assert calls == [("addon_gate", ["cp2"]), ("kube_drain", "cp2"), ("addon_gate", ["w1"])], plays.output
+
+
+def test_a_restart_keeps_an_etcd_that_is_older_than_the_pin(plays: Rehearsal) -> None:
+    plays.variables["kube_version"] = OLD
+    plays.answers["cluster_info"]["*"]["cluster"]["cluster_configuration"] = {
+        "etcd": {"local": {"imageTag": "3.6.5-0"}}
+    }
+    for name in PLANES:
+        plays.answers["node_info"][name]["node"]["kubernetes"]["manifests"]["etcd"] = "registry.k8s.io/etcd:3.6.5-0"
+    for member in plays.answers["etcd_info"]["*"]["etcd"]["members"]:
+        member["version"] = "3.6.5"
+    plays.play("rolling_restart", "-e", "nodes=cp2")
+    documents = [document for call in plays.of("static_pods") for document in call.arguments["config"]]
+    assert [one["etcd"]["local"]["imageTag"] for one in documents if "etcd" in one] == ["3.6.5-0"] * 3, plays.output
 
 
 def test_an_unreachable_load_balancer_is_reported_by_the_plan(plays: Rehearsal) -> None:

@@ -246,3 +246,9 @@ def test_an_older_release_of_the_same_image_is_not_a_manual_change(running: str,
     old, new = ({"etcd": f"{ETCD}    image: {image}\n"} for image in (running, "a/etcd:3.5.32-0"))
     (found,) = compare_manifests("cp1", {"running": old, "stored": new, "desired": new})
     assert (found.item, found.origin) == ("image", origin)
+
+
+def test_a_newer_pin_of_etcd_is_left_to_upgrade() -> None:
+    old, new = ({"etcd": f"{ETCD}    image: a/etcd:{version}-0\n"} for version in ("3.6.5", "3.6.14"))
+    (found,) = compare_manifests("cp1", {"running": old, "stored": old, "desired": new})
+    assert found.playbook == "upgrade"

@@ -115,8 +115,8 @@ def test_an_etcd_machine_gets_kubeadm_and_no_kubelet(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("data", "version"), [(True, "3.7.3"), (False, "3.7.3"), (True, "3.6.2"), (True, "3.6.16")])
-def test_a_newer_etcd_stays_where_it_has_data(tmp_path: Path, data: bool, version: str) -> None:
-    """External etcd is upgraded before Kubernetes, so `site` may then run with the older release."""
+@pytest.mark.parametrize("only", [None, ["etcdctl", "kubeadm"]], ids=["site", "upgrade_etcd"])
+def test_another_etcd_stays_where_it_has_data(tmp_path: Path, data: bool, version: str, only: list[str] | None) -> None:
     host = FakeHost(tmp_path)
     write_bundle(host)
     programs = [Path(host.real(f"/usr/bin/{name}")) for name in ("etcd", "etcdctl", "kubeadm")]
@@ -128,9 +128,9 @@ def test_a_newer_etcd_stays_where_it_has_data(tmp_path: Path, data: bool, versio
     cache.save()
     if data:
         Path(host.real("/var/lib/etcd/member")).mkdir(parents=True)
-    stays = data and version == "3.7.3"
+    stays = data and version in (("3.7.3",) if only else ("3.7.3", "3.6.2"))
     for effects in (False, True):
-        done = install_bundle(host, {**PARAMS, "roles": ["etcd"]}, effects=effects)
+        done = install_bundle(host, {**PARAMS, "roles": ["etcd"], "only": only}, effects=effects)
         assert set(done["installed"]) == (set() if stays else {"/usr/bin/etcdctl", "/usr/bin/kubeadm"})
     assert [program.read_text() == "of another release" for program in programs] == [True, stays, stays]
 

@@ -52,6 +52,13 @@ def test_an_unusable_version_is_refused_with_its_variable(chosen: dict[str, Any]
     assert refusal.value.where == VARIABLES[next(iter(chosen))]
 
 
+@pytest.mark.parametrize("flaw", advisories.VULNERABILITIES, ids=lambda flaw: flaw.name)
+def test_no_pinned_version_has_a_known_vulnerability(flaw: advisories.Vulnerability) -> None:
+    pins = {getattr(release, flaw.component) for release in versions.RELEASES.values()}
+    pins |= set(versions.CONTAINERD_STEPS.values()) if flaw.component == "containerd" else set()
+    assert [pin for pin in pins if flaw.affects(parse_version(pin))] == []
+
+
 @pytest.mark.parametrize("component", VARIABLES)
 def test_the_advisories_know_every_pin_and_every_advised_patch_is_free_of_known_flaws(component: str) -> None:
     for release in versions.RELEASES.values():

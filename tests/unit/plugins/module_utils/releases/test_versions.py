@@ -26,7 +26,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import ver
         ("1.35.4", "coredns", "1.13.1"),
         ("1.35.4", "pause", "3.10.1"),
         ("1.34.4", "coredns", "1.12.1"),
-        ("v1.36.3", "flannel", "0.28.4"),
+        ("v1.36.3", "flannel", "0.28.11"),
     ],
 )
 def test_component(kube: str, name: str, expected: str) -> None:
@@ -60,7 +60,7 @@ def test_images_are_named_as_the_bundle_names_them() -> None:
         "registry.k8s.io/pause:3.10.1",
         "registry.k8s.io/coredns/coredns:v1.14.2",
         "registry.k8s.io/e2e-test-images/agnhost:2.63.0",
-        "ghcr.io/flannel-io/flannel:v0.28.4",
+        "ghcr.io/flannel-io/flannel:v0.28.11",
     ]
     assert "registry.k8s.io/etcd:3.6.16-0" in versions.images("1.36.3", control_plane=True)
     assert versions.etcd_image_tag("1.35.4") == "3.6.14-0"
@@ -123,4 +123,4 @@ def test_images_of_another_repository_are_named_as_kubeadm_names_them() -> None:
     found = versions.images("1.36.3", control_plane=True, repository="mirror.example.com/k8s")
     assert "mirror.example.com/k8s/coredns:v1.14.2" in found
     assert "mirror.example.com/k8s/etcd:3.6.16-0" in found
-    assert "ghcr.io/flannel-io/flannel:v0.28.4" in found
+    assert "ghcr.io/flannel-io/flannel:v0.28.11" in found

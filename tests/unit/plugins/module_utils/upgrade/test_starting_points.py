@@ -45,10 +45,10 @@ def test_each_release_can_be_upgraded_to_the_next_with_its_own_components() -> N
     [
         (
             "1.33.4",
-            "Install etcd 3.5.32 first: ansible-playbook quorum.kubeadm.upgrade -i INVENTORY -e kube_version=1.33.4, "
+            "Install etcd 3.5.33 first: ansible-playbook quorum.kubeadm.upgrade -i INVENTORY -e kube_version=1.33.4, "
             "then run the same playbook again",
         ),
-        ("1.34.1", "Set kube_control_plane_etcd_image_tag: 3.5.32 -> 3.6.5, one upgrade each"),
+        ("1.34.1", "Set kube_control_plane_etcd_image_tag: 3.5.32 -> 3.6.14, one upgrade each"),
     ],
 )
 def test_kubeadms_etcd_needs_a_patch_before_the_next_minor_version(kube: str, step: str) -> None:

@@ -1,4 +1,4 @@
-module lab/etcd-3.5.32
+module lab/etcd-3.5.33
 
 go 1.26
 
@@ -87,10 +87,4 @@ require (
 	gopkg.in/natefinch/lumberjack.v2 v2.0.0 // indirect
 	gopkg.in/yaml.v2 v2.4.0 // indirect
 	sigs.k8s.io/yaml v1.2.0 // indirect
-)
-
-// etcdctl and etcdutl are one patch newer than the server, which they would otherwise raise to their version.
-replace (
-	go.etcd.io/etcd/api/v3 => go.etcd.io/etcd/api/v3 v3.5.32
-	go.etcd.io/etcd/server/v3 => go.etcd.io/etcd/server/v3 v3.5.32
 )
