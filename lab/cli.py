@@ -17,6 +17,7 @@ from pathlib import Path
 
 from lab import (
     addons,
+    arm64,
     artifacts,
     cilium,
     components,
@@ -70,6 +71,7 @@ def parser() -> argparse.ArgumentParser:
     _wanted_version(
         add("quick-start", _quick_start, "start three nodes, and let the init playbook write the inventory")
     )
+    _kube_version(add("arm64", _arm64, "cross-compile or reuse the bundle for an arm64 worker"))
     _kube_version(add("align", _align, "pin the Go modules of a release to the same dependency versions"))
     _kube_version(add("conformance", _conformance, "build or reuse Kubernetes' conformance suite and its images"))
     _kube_version(add("cilium", _cilium, "build or reuse Cilium and helm, and print the variables for Ansible"))
@@ -157,7 +159,7 @@ def _kube_version(sub: argparse.ArgumentParser) -> None:
 
 
 def _suite(sub: argparse.ArgumentParser) -> argparse.ArgumentParser:
-    systems = (*nodeimage.SYSTEMS, vmimage.SELINUX)
+    systems = (*nodeimage.SYSTEMS, vmimage.SELINUX, vmimage.ARM)
     sub.add_argument("--suite", default=SUITES[0], choices=systems, help="operating system of the nodes")
     return sub
 
@@ -219,6 +221,11 @@ def _prepared_version(lab: Settings, directory: Path, named: str) -> str:
         artifacts.build_all(lab, [chosen], prefer_published=True)
     image.result()
     return chosen
+
+
+def _arm64(lab: Settings, args: argparse.Namespace) -> int:
+    print(arm64.make_bundle(lab.cache, release(args.kube_version)))
+    return 0
 
 
 def _align(lab: Settings, args: argparse.Namespace) -> int:

@@ -66,6 +66,7 @@ class Component:
     """Binaries that are built from one go.mod.
 
     `rename` maps Go's default output names to the usual names. Of the `gcflags` that match a package, the last applies.
+    `cross` has the environment variables for another architecture.
     """
 
     name: str
@@ -77,6 +78,7 @@ class Component:
     rename: dict[str, str] = field(default_factory=dict)
     main: TrimmedMain | None = None
     gcflags: tuple[str, ...] = ()
+    cross: dict[str, str] = field(default_factory=dict)
 
     @property
     def module(self) -> Path:
@@ -94,7 +96,7 @@ class Component:
     def key(self) -> str:
         """The content key of the recipe."""
         recipe = (golang.GO_VERSION, golang.BUILD_FLAGS, self.flags, self.cgo, self.rename, self.module)
-        return content_key(*recipe, *([asdict(self.main)] if self.main else []))
+        return content_key(*recipe, *([asdict(self.main)] if self.main else []), *self.cross.items())
 
     def is_built(self, cache: Path) -> bool:
         return (cache / "components" / f"{self.name}-{self.version}-{self.key}").is_dir()
@@ -130,9 +132,21 @@ class Component:
 
     def _make(self, cache: Path, work: Path) -> None:
         with self._packages(cache) as packages:
-            golang.build(cache, self.module, work, name=self.name, packages=packages, flags=self.flags, cgo=self.cgo)
+            self._compile(cache, work, packages)
         for old, new in self.rename.items():
             (work / old).rename(work / new)
+
+    def _compile(self, cache: Path, work: Path, packages: Sequence[str]) -> None:
+        golang.build(
+            cache,
+            self.module,
+            work,
+            name=self.name,
+            packages=packages,
+            flags=self.flags,
+            cgo=self.cgo,
+            cross=self.cross,
+        )
 
 
 class RelinkedKubernetes(Component):
@@ -148,7 +162,7 @@ class RelinkedKubernetes(Component):
         # agnhost does not report the Kubernetes version.
         os.link(original / "agnhost", work / "agnhost")
         packages = [package for package in golang.tools(cache, self.module) if not package.endswith("/agnhost")]
-        golang.build(cache, self.module, work, name=self.name, packages=packages, flags=self.flags, cgo=self.cgo)
+        self._compile(cache, work, packages)
 
 
 @dataclass(frozen=True)

@@ -12,15 +12,21 @@ from pathlib import Path
 from lab.shell import run
 
 SUITES = ("trixie", "bookworm")
+AMD64, ARM64 = "amd64", "arm64"
 KEYRING = Path("/usr/share/keyrings/debian-archive-keyring.gpg")
+# The indexes of testing and unstable expire after a week, which rules out snapshot mirrors. Signatures are checked.
+ANY_AGE = '--aptopt=Acquire::Check-Valid-Until "false"'
 
 
-def debootstrap(suite: str, variant: str, packages: Sequence[str], target: Path, options: Sequence[str] = ()) -> None:
+def debootstrap(
+    suite: str, variant: str, packages: Sequence[str], target: Path, options: Sequence[str] = (), *, arch: str = AMD64
+) -> None:
     """Write a Debian root file system to a tar archive, using mmdebstrap's default mirror for the suite."""
     run(
         [
             "nice", "-n", "10", "mmdebstrap", "--mode=root", f"--variant={variant}", f"--include={','.join(packages)}",
-            "--skip=output/dev", *([f"--keyring={KEYRING}"] if KEYRING.exists() else []), *options, suite, target,
+            f"--architectures={arch}", "--skip=output/dev,check/qemu",
+            *([f"--keyring={KEYRING}"] if KEYRING.exists() else []), *options, suite, target,
         ],
         env={"SOURCE_DATE_EPOCH": "0"},
     )  # fmt: skip

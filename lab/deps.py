@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 import platform
 import shutil
+from collections.abc import Sequence
 
 from lab.errors import LabError
 from lab.golang import find_go
@@ -39,11 +40,11 @@ PACKAGES = (
 GO_PACKAGE = "golang-go"
 
 
-def missing_packages() -> list[str]:
+def missing_packages(wanted: Sequence[str] = PACKAGES) -> list[str]:
     """Return the Debian packages that are not installed."""
-    query = run(["dpkg-query", "-W", "-f=${Package} ${db:Status-Status}\n", *PACKAGES], check=False).stdout
+    query = run(["dpkg-query", "-W", "-f=${Package} ${db:Status-Status}\n", *wanted], check=False).stdout
     installed = {line.split()[0] for line in query.splitlines() if line.endswith(" installed")}
-    missing = [package for package in PACKAGES if package not in installed]
+    missing = [package for package in wanted if package not in installed]
     return missing if find_go() else [*missing, GO_PACKAGE]
 
 
@@ -57,10 +58,10 @@ def check_machine() -> None:
         raise LabError("The lab needs apt-get, which is not installed.", "Use Debian 12 or newer")
 
 
-def install() -> None:
+def install(wanted: Sequence[str] = PACKAGES) -> None:
     """Install missing packages. Does not use the network if nothing is missing."""
     check_machine()
-    missing = missing_packages()
+    missing = missing_packages(wanted)
     if not missing:
         say("dependencies: all installed")
         return

@@ -10,7 +10,7 @@ import re
 import shutil
 import tempfile
 import time
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 
 from lab.background import repeating
@@ -89,9 +89,21 @@ def download(cache: Path, module: Path, *, packages: Sequence[str], flags: tuple
 
 
 def build(
-    cache: Path, module: Path, target: Path, *, name: str, packages: Sequence[str], flags: tuple[str, ...], cgo: bool
+    cache: Path,
+    module: Path,
+    target: Path,
+    *,
+    name: str,
+    packages: Sequence[str],
+    flags: tuple[str, ...],
+    cgo: bool,
+    cross: Mapping[str, str] | None = None,
 ) -> None:
-    """Build packages of a module into `target`, and report the progress. Uses only dependencies in its go.sum."""
+    """Build packages of a module into `target`, and report the progress. Uses only dependencies in its go.sum.
+
+    cross: the environment variables that select another architecture.
+    """
+    environment = {**_build_environment(module, cgo), **(cross or {})}
     words = ["build", "-v", *BUILD_FLAGS, *COMPILER_FLAGS, *flags, "-o", f"{target}/", *packages]
     started = time.monotonic()
     with tempfile.NamedTemporaryFile() as log:
@@ -100,7 +112,7 @@ def build(
             return Path(log.name).read_text(errors="replace").splitlines()
 
         with repeating(lambda: say(progress(name, lines(), time.monotonic() - started)), PROGRESS_SECONDS):
-            done = run(_argv(cache, words), cwd=module, env=_build_environment(module, cgo), check=False, log=log)
+            done = run(_argv(cache, words), cwd=module, env=environment, check=False, log=log)
         if done.returncode:
             tail = "\n".join([line for line in lines() if not _is_package(line)][-TAIL_LINES:])
             raise LabError(f"go build in {module} exited with status {done.returncode}:\n{tail}")

@@ -14,11 +14,13 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from lab.cache import cached, content_key, file_sha256
-from lab.debian import debootstrap, slim
+from lab.debian import AMD64, debootstrap, slim
 from lab.settings import LAB_DIR
 
 SUITE = "trixie"
-BASE_PACKAGES = ("base-files", "coreutils", "dash", "libc-bin", "iptables", "nftables", "conntrack", "iproute2")
+BASE_PACKAGES = (
+    "base-files", "coreutils", "dash", "libc-bin", "iptables", "nftables", "ipset", "conntrack", "iproute2",
+)  # fmt: skip
 NFT = "xtables-nft-multi"
 NFT_COMMANDS = tuple(f"{family}tables{suffix}" for family in ("ip", "ip6") for suffix in ("", "-save", "-restore"))
 BASE_SYMLINKS = {f"usr/sbin/{command}": NFT for command in NFT_COMMANDS} | {"usr/bin/sh": "dash"}
@@ -46,17 +48,18 @@ class Image:
     command: tuple[str, ...] = ()
     on_debian: bool = False
     user: str = ""
+    arch: str = AMD64
 
 
-def base_layer(cache: Path) -> Layer:
+def base_layer(cache: Path, arch: str = AMD64) -> Layer:
     """Return the base layer for kube-proxy and flannel, with Debian's iptables, nftables, conntrack and cp."""
 
     def make(work: Path) -> None:
-        debootstrap(SUITE, "extract", BASE_PACKAGES, work / "full.tar")
+        debootstrap(SUITE, "extract", BASE_PACKAGES, work / "full.tar", arch=arch)
         slim(work / "full.tar", work / "layer.tar", BASE_SYMLINKS)
         (work / "full.tar").unlink()
 
-    key = content_key(SUITE, BASE_PACKAGES, BASE_SYMLINKS, LAB_DIR / "debian.py")
+    key = content_key(SUITE, arch, BASE_PACKAGES, BASE_SYMLINKS, LAB_DIR / "debian.py")
     path = cached(cache, "layers", "base", key, make) / "layer.tar"
     return Layer(path, file_sha256(path))
 
@@ -91,7 +94,7 @@ def config(image: Image, layers: Sequence[Layer]) -> bytes:
     """Return the image configuration, whose digest is the image ID."""
     return json.dumps(
         {
-            "architecture": "amd64",
+            "architecture": image.arch,
             "os": "linux",
             "created": "1970-01-01T00:00:00Z",
             "config": {

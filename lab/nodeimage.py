@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from lab import rocky
+from lab import rocky, sid
 from lab.cache import cached, content_key, lock
 from lab.debian import SUITES, debootstrap
 from lab.errors import LabError
@@ -22,12 +22,12 @@ PACKAGES = (
 )  # fmt: skip
 NODE_FILES = LAB_DIR / "node"
 SETUP = "/usr/local/sbin/lab-image"
-SYSTEMS = (*SUITES, rocky.NAME)
+SYSTEMS = (*SUITES, sid.SUITE, rocky.NAME)
 
 
 def recipe(suite: str) -> str:
     """Return the content key of a suite's node image."""
-    others = rocky.RECIPE if suite == rocky.NAME else ()
+    others = {rocky.NAME: rocky.RECIPE, sid.SUITE: (sid.EXTRA_PACKAGES, sid.OPTIONS, sid.FILES)}.get(suite, ())
     return content_key(suite, PACKAGES, NODE_FILES, Path(__file__), *others)
 
 
@@ -61,5 +61,7 @@ def _make(suite: str, work: Path) -> None:
         debootstrap(
             rocky.SUITE, "minbase", (*PACKAGES, *rocky.EXTRA_PACKAGES), work / "root.tar", (*hooks, *rocky.hooks(work))
         )
+    elif suite == sid.SUITE:
+        debootstrap(suite, "minbase", (*PACKAGES, *sid.EXTRA_PACKAGES), work / "root.tar", (*hooks, *sid.OPTIONS))
     else:
         debootstrap(suite, "minbase", PACKAGES, work / "root.tar", hooks)

@@ -93,7 +93,7 @@ def _blanks(settings: Settings, nodes: Sequence[LabNode], suite: str, vms: Colle
     if vms:
         vm.check_supported(settings, [settings.node(name) for name in vms], suite)
     check_routed(settings, nodes)
-    if suite == vmimage.SELINUX and len(vms) < len(nodes):
+    if suite in (vmimage.SELINUX, vmimage.ARM) and len(vms) < len(nodes):
         raise LabError(f"--suite {suite} needs a kernel of its own.", "Add --vm")
     template = vm.template(settings, suite) if vms else None
     image = nodeimage.ensure(settings, suite) if len(vms) < len(nodes) else ""

@@ -12,6 +12,7 @@ import os
 from collections.abc import Sequence
 from pathlib import Path
 
+from lab import sid
 from lab.cache import cached, content_key, file_sha256
 from lab.debian import KEYRING, SUITES
 from lab.errors import LabError
@@ -38,7 +39,7 @@ echo 'deb [trusted=yes] file:{PLACE} ./' >{SOURCE}
 
 def repository(settings: Settings, suite: str, names: Sequence[str] = PACKAGES) -> Path:
     """Download or reuse the packages, including all their dependencies."""
-    if suite not in SUITES:
+    if suite not in (*SUITES, sid.SUITE):
         raise LabError(f"There are no Prometheus packages for {suite}.", f"Use one of {', '.join(SUITES)}")
     key = content_key(suite, names, Path(__file__))
     return cached(settings.cache, "packages", suite, key, lambda work: _make(suite, work, names))
@@ -80,6 +81,8 @@ def configuration(apt: Path) -> str:
         "Dir::Etc::sourceparts": "/dev/null",
         "Dir::Etc::preferences": "/dev/null",
         "Dir::Etc::preferencesparts": "/dev/null",
+        # See debian.ANY_AGE.
+        "Acquire::Check-Valid-Until": "false",
         "APT::Architecture": "amd64",
         "APT::Sandbox::User": "root",
         "APT::Update::Error-Mode": "any",

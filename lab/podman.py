@@ -45,7 +45,7 @@ class Container:
     machines: str = ""
     monitored: bool = False
     family: str = ""
-    # For a VM, how it runs: "kvm" or "uml". Empty for a plain container.
+    # For a VM, how it runs: "kvm", "uml" or "emulated". Empty for a plain container.
     vm: str = ""
     routed: bool = False
 

@@ -5,18 +5,15 @@
 
 from __future__ import annotations
 
-import json
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import asdict, replace
+from dataclasses import replace
 from pathlib import Path
 
 from lab import conda
-from lab.bundle import FORMAT, MANIFEST, _archives, _binaries, _cni_plugins, images, make_bundle
-from lab.cache import cached, content_key, point
+from lab.bundle import assemble, images, make_bundle
 from lab.components import KUBERNETES_CLIENTS, Component, build_queues, components, small_agnhost
 from lab.images import Image, base_layer
 from lab.releases import Release
-from lab.settings import LAB_DIR
 
 # These are built before the others, which then reuse the standard library and gRPC. Two Go commands that run at the
 # same time would both compile them.
@@ -38,12 +35,10 @@ def compiled(release: Release) -> dict[str, Component]:
     return parts
 
 
-def prebuilt_images(release: Release, built: dict[str, Path], agnhost: Path) -> dict[str, list[Image]]:
-    """The images of a release by archive. conda-forge's binaries need Debian's glibc, and do not include agnhost."""
+def prebuilt_images(release: Release, built: dict[str, Path]) -> dict[str, list[Image]]:
+    """The images of a release by archive. conda-forge's binaries need Debian's glibc."""
 
     def adapted(image: Image) -> Image:
-        if image.ref == release.test_image:
-            return replace(image, files={"agnhost": agnhost})
         needs_glibc = any(path.parent == built["kubernetes"] for path in image.files.values())
         return replace(image, on_debian=True) if needs_glibc else image
 
@@ -71,22 +66,4 @@ def _gather(cache: Path, release: Release) -> dict[str, Path]:
 
 def make_prebuilt_bundle(cache: Path, release: Release) -> Path:
     built = _gather(cache, release)
-    agnhost = built["agnhost"] / "agnhost"
-    sources = [path.name for path in built.values()]
-    recipe = [LAB_DIR / name for name in ("bundle.py", "images.py", "prebuilt.py")]
-    key = content_key(asdict(release), sources, base_layer(cache).digest, *recipe)
-
-    def make(work: Path) -> None:
-        manifest = {
-            "format": FORMAT,
-            "kube_version": release.kubernetes,
-            "arch": "amd64",
-            "versions": {name: version for name, version in asdict(release).items() if name != "kubernetes"},
-            "files": _binaries(work, built) + _cni_plugins(work, built),
-            "images": _archives(work, prebuilt_images(release, built, agnhost), base_path=cache),
-        }
-        (work / MANIFEST).write_text(json.dumps(manifest, indent=1) + "\n")
-
-    bundle = cached(cache, "bundles", release.kubernetes, key, make)
-    point(cache / "bundles" / release.kubernetes, bundle)
-    return bundle
+    return assemble(cache, release, built, prebuilt_images(release, built))

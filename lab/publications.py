@@ -30,6 +30,7 @@ from lab.shell import output, parallel, run, step
 # The file names and URLs come from the collection's download table.
 sys.path.append(str(CHECKOUT / ".build" / "collections"))
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import checksums, download_sources
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.chosen_versions import VARIABLES, Chosen
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of
 
 REPOSITORY = "localhost/quorum-lab-upstream"
@@ -91,6 +92,7 @@ def _make(work: Path, bundles: Sequence[Path], builder_image: str) -> None:
     stub.write_text(kube_packages.STUB)
     stub.chmod(0o755)
     releases = [_release(bundle, stub) for bundle in bundles]
+    chosen = [_own_versions(bundle) for bundle in bundles]
 
     def packages() -> None:
         write_packages(work, releases)
@@ -104,7 +106,7 @@ def _make(work: Path, bundles: Sequence[Path], builder_image: str) -> None:
             for archive in sorted(bundle.glob("images/*.tar")):
                 registry.add_archive(work / "registry", archive)
 
-    builds: list[Callable[[], None]] = [packages, images, partial(write_files, work, releases)]
+    builds: list[Callable[[], None]] = [packages, images, partial(write_files, work, releases, chosen)]
     parallel(lambda build: build(), builds)
     stub.unlink()
 
@@ -113,6 +115,12 @@ def _release(bundle: Path, stub: Path) -> KubePackages:
     manifest = json.loads((bundle / "manifest.json").read_text())
     programs = {row["install"]: bundle / row["path"] for row in manifest["files"]}
     return KubePackages(manifest["kube_version"], manifest["versions"]["cni_plugins"], programs, stub)
+
+
+def _own_versions(bundle: Path) -> dict[str, str]:
+    """A bundle may have other patches than the collection pins."""
+    versions = json.loads((bundle / "manifest.json").read_text())["versions"]
+    return {name: versions[name] for name in VARIABLES}
 
 
 def write_packages(work: Path, releases: Sequence[KubePackages]) -> None:
@@ -132,14 +140,14 @@ def write_packages(work: Path, releases: Sequence[KubePackages]) -> None:
         rpms.write_specs(work / "specs" / series, list(specs.values()))
 
 
-def write_files(work: Path, releases: Sequence[KubePackages]) -> None:
-    """Write archives, binaries and checksums under their upstream host names and paths."""
+def write_files(work: Path, releases: Sequence[KubePackages], chosen: Sequence[Chosen] = ()) -> None:
+    """Write archives, binaries and checksums under their upstream URLs. chosen: each release's component versions."""
     roles = (*download_sources.NODES, "etcd")
     files = {
         row["urls"][0]: (row, release.programs)
-        for release in releases
+        for release, versions in zip(releases, chosen or [{}] * len(releases), strict=True)
         for family in ("", *download_sources.STATIC_FAMILIES)
-        for row in files_of(release.version, debs.ARCH, roles, family=family)
+        for row in files_of(release.version, debs.ARCH, roles, family=family, chosen=versions)
     }
     found = {}
     for url, (row, programs) in files.items():

@@ -13,7 +13,7 @@ import shutil
 from pathlib import Path
 
 from lab.cache import cached, content_key
-from lab.debian import debootstrap
+from lab.debian import ANY_AGE, debootstrap
 from lab.errors import LabError
 from lab.settings import LAB_DIR
 from lab.shell import run, say
@@ -50,9 +50,7 @@ def ignored_options(wanted: str, actual: str) -> list[str]:
 
 
 def _fetch_source(work: Path) -> None:
-    # The index of Debian testing expires after a week, which rules out snapshot mirrors. Its signature is checked.
-    options = ('--aptopt=Acquire::Check-Valid-Until "false"',)
-    debootstrap(SUITE, "extract", ("linux-source",), work / "package", options)
+    debootstrap(SUITE, "extract", ("linux-source",), work / "package", (ANY_AGE,))
     (archive,) = (work / "package/usr/src").glob("linux-source-*.tar.xz")
     (work / "linux").mkdir()
     run(["tar", "-xf", archive, "-C", work / "linux", "--strip-components=1"])

@@ -17,10 +17,10 @@ from lab import qemu, sshkey, uml, vmimage
 from lab.errors import LabError
 from lab.network import VM_MAC_PREFIX
 from lab.settings import LabNode, Settings
-from lab.vmimage import KVM, SELINUX, UML
+from lab.vmimage import ARM, EMULATED, KVM, SELINUX, UML
 
 MEMORY_MB = 3072
-BOOT_TIMEOUT = 300.0
+BOOT_TIMEOUT = 600.0
 KERNEL_ARGUMENTS = ("rw", "net.ifnames=0", "panic=10")
 
 
@@ -56,7 +56,8 @@ def template(settings: Settings, suite: str) -> Template:
     """Build or reuse the images."""
     sshkey.ensure(settings)
     key = sshkey.public(settings).read_text(encoding="ascii").split()[1]
-    hypervisor = KVM if qemu.has_kvm() else UML
+    native = KVM if qemu.has_kvm() else UML
+    hypervisor = EMULATED if suite == ARM else native
     guest = vmimage.guest(settings, hypervisor, suite)
     return Template(vmimage.runner(settings, hypervisor), guest, hypervisor, key, suite)
 
@@ -71,7 +72,9 @@ def container_arguments(settings: Settings, node: LabNode, source: Template) -> 
     mac = VM_MAC_PREFIX + "".join(f":{int(octet):02x}" for octet in node.address.split(".")[1:])
     kernel = kernel_arguments(settings, node, source)
     if source.hypervisor == KVM:
-        options, command = qemu.CONTAINER_OPTIONS, qemu.command(node, mac, MEMORY_MB, kernel)
+        options, command = qemu.CONTAINER_OPTIONS, qemu.command(qemu.NATIVE, node, mac, MEMORY_MB, kernel)
+    elif source.hypervisor == EMULATED:
+        options, command = (), qemu.command(qemu.ARM64, node, mac, MEMORY_MB, kernel)
     else:
         cpu = uml.host_cpu(node, os.sched_getaffinity(0))
         options, command = uml.CONTAINER_OPTIONS, uml.command(cpu, mac, MEMORY_MB, kernel)

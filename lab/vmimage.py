@@ -8,27 +8,33 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
-from lab import nodeimage, umlkernel
+from lab import arm64, nodeimage, umlkernel
 from lab.cache import cached, content_key, lock
-from lab.debian import SUITES, debootstrap
+from lab.debian import AMD64, ARM64, SUITES, debootstrap
 from lab.delivered import PASSWORD, USER
 from lab.podman import RUN, VM_USER
 from lab.settings import LAB_DIR, Settings
 from lab.shell import run
 
-KVM, UML = "kvm", "uml"
+KVM, UML, EMULATED = "kvm", "uml", "emulated"
 SUITE = SUITES[0]
 SELINUX = f"{SUITE}-selinux"
-SYSTEMS = (SUITE, SELINUX)
+ARM = f"{SUITE}-{ARM64}"
+SYSTEMS = (SUITE, SELINUX, ARM)
 FILES = LAB_DIR / "vm-files"
 REPOSITORY = "localhost/quorum-lab-vm"
 RUNNER_PACKAGES = {
     KVM: ("iproute2", "e2fsprogs", "qemu-system-x86", "qemu-utils", "virtiofsd"),
     UML: ("iproute2", "e2fsprogs"),
+    EMULATED: ("iproute2", "e2fsprogs", "qemu-system-arm", "qemu-utils", "virtiofsd"),
 }
 GUEST_PACKAGES = (*nodeimage.PACKAGES, "udev", "libpam-systemd", "systemd-resolved", "e2fsprogs")
-KERNEL_PACKAGES = {KVM: ("linux-image-cloud-amd64", "initramfs-tools"), UML: ()}
-SECURITY_PACKAGES = {SUITE: ("apparmor",), SELINUX: ("selinux-policy-default", "auditd")}
+KERNEL_PACKAGES = {
+    KVM: ("linux-image-cloud-amd64", "initramfs-tools"),
+    UML: (),
+    EMULATED: ("linux-image-cloud-arm64", "initramfs-tools"),
+}
+SECURITY_PACKAGES = {SUITE: ("apparmor",), ARM: ("apparmor",), SELINUX: ("selinux-policy-default", "auditd")}
 DISK_SIZE = "24G"
 NO_DOCS = tuple(f"--dpkgopt=path-exclude=/usr/share/{name}/*" for name in ("doc", "man", "locale"))
 
@@ -53,12 +59,15 @@ def guest(settings: Settings, hypervisor: str, suite: str = SUITE) -> Path:
     """Build or reuse the guest image: a directory with disk.raw and the kernel."""
     packages = (*GUEST_PACKAGES, *KERNEL_PACKAGES[hypervisor], *SECURITY_PACKAGES[suite])
     setup = (hypervisor, VM_USER, USER, PASSWORD)
+    arch = ARM64 if suite == ARM else AMD64
 
     def install(work: Path) -> None:
-        debootstrap(SUITE, "minbase", packages, work / "root", NO_DOCS)
+        debootstrap(SUITE, "minbase", packages, work / "root", NO_DOCS, arch=arch)
 
     def make(work: Path) -> None:
         root = work / "root"
+        if arch == ARM64:
+            arm64.allow_programs()
         installed = cached(settings.cache, "vmimage", "packages", content_key(SUITE, packages), install)
         run(["cp", "-a", installed / "root", root])
         if hypervisor == UML:

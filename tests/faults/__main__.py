@@ -57,6 +57,7 @@ from tests.faults.security import own_ca, renewal, reset_keys, rotate_ca, rotate
 from tests.faults.simulation import model, planted, soak
 from tests.faults.supplied import supplied, supplied_cluster
 from tests.faults.support.cases import FaultCase
+from tests.faults.systems import systems
 from tests.faults.upgrade import debian_13, lifecycle, previews, released, upgrades
 from tests.faults.vms import own_kernel, power_cuts, vm
 from tests.faults.vms.vm_cluster import VmCluster
@@ -383,6 +384,7 @@ CAMPAIGNS: dict[str, Campaign] = {
     "first-use": in_parts(first_use.MACHINES, 0.0, first_use.rows),
     "quick-start": in_parts(quick_start_campaign.MACHINES, 0.0, quick_start_campaign.rows),
     "cloud": in_parts(cloud.MACHINES, 0.0, cloud.rows),
+    "systems": in_parts(systems.MACHINES, 0.0, systems.rows),
     "own_ca": under_own_ca,
     "rotate_ca": cas_rotated,
     "adoption": adopted,

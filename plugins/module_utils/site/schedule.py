@@ -184,6 +184,14 @@ class SiteSchedule:
         is_reached = not plan["proxies_cut_off"] if self._layout["local_proxy_url"] else plan["vip_live"]
         return bool(plan["state"] == EXISTING and is_reached and has_work)
 
+    def _bundle_urls(self, name: str) -> list[str]:
+        """A host with another architecture than the sharing one gets its own bundle from the controller."""
+        sharing = [host for host in self._in(SHARE) if self._arch(host) == self._arch(name)]
+        return [f"http://{host_port(self._plan['node_ips'][host], self._request.share_port)}" for host in sharing]
+
+    def _arch(self, name: str) -> str:
+        return str(self._nodes.get(name, {}).get("release_arch"))
+
     def inputs(self, name: str) -> dict[str, Any]:
         """The values that the plays pass to the roles on this host."""
         plan, layout = self._plan, self._layout
@@ -195,9 +203,7 @@ class SiteSchedule:
             "second_endpoint": plan.get("second_endpoint") or {},
             "firewall_openings": (plan.get("openings") or {}).get(name, []),
             "packet_filter": filter_inputs(self._filters, name),
-            "bundle_urls": [
-                f"http://{host_port(plan['node_ips'][host], self._request.share_port)}" for host in self._in(SHARE)
-            ],
+            "bundle_urls": self._bundle_urls(name),
             "shared_roles": ["control_plane", "worker", *(["etcd"] if layout["external_etcd"] else [])],
             "preparations": self._preparations(name),
             # Running nodes get new settings without a restart, because it would hit all of them at once.

@@ -144,7 +144,7 @@ def check_bundle(bundle: Bundle, where: str, kube_version: str, machine: str) ->
             "The bundle is for another architecture",
             where=where,
             found=f"{bundle.arch}, but the host is {machine}",
-            next_step=f"Use a bundle for {MACHINES.get(machine, machine)}",
+            next_step=NextStep(SetVariable("kube_bundle_file"), " for this host to a bundle for its architecture"),
         )
 
 

@@ -18,7 +18,7 @@ from lab import faults, nodes, quick_start, version, vmimage
 from lab.releases import RELINKED
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
-from tests.faults.first_use import cloud_kubelets, cloud_patches, cloud_vms
+from tests.faults.first_use import cloud_kubelets, cloud_vms
 from tests.faults.first_use.cloud_stranger import CLOSED, NODE, PUBLISHED, unless_reaches
 from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
@@ -288,7 +288,7 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
         ("`init` adds a VIP to the local proxies", campaign.with_vip),
         ("that cluster, built without `init`'s protections, turns them on while it runs", campaign.protect_later),
     ]
-    return numbered_steps.run(site, {1: steps, 17: cloud_patches.steps(campaign), 21: cloud_vms.steps(campaign)}, only)
+    return numbered_steps.run(site, {1: steps, 21: cloud_vms.steps(campaign)}, only)
 
 
 def section(data: report_rows.Run) -> list[str]:

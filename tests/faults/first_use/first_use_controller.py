@@ -15,6 +15,7 @@ import shutil
 from collections.abc import Mapping
 from pathlib import Path, PurePosixPath
 
+from lab import conda
 from lab.shell import run
 
 USER, ID = "newcomer", 47111
@@ -95,6 +96,12 @@ class Controller:
         target = self._outside(TOOLS / "bin" / binary.name)
         shutil.copyfile(binary, target)
         target.chmod(0o755)
+
+    def provide_python(self, series: str) -> None:
+        """Put another Python into the user's PATH, under a name such as python3.14."""
+        prefix, name = TOOLS / "python", f"python{series}"
+        conda.install_python(series, self._outside(prefix), Path(prefix))
+        self._outside(TOOLS / "bin" / name).symlink_to(prefix / "bin" / name)
 
     def withdraw(self, name: str) -> None:
         self._outside(TOOLS / "bin" / name).unlink(missing_ok=True)

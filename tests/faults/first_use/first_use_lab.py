@@ -16,6 +16,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import is_ready
 from lab import addons, nodes, publishing
+from lab.debian import SUITES
 from lab.podman import inside
 from lab.quick_start import container_settings
 from lab.settings import CHECKOUT
@@ -66,6 +67,7 @@ class FirstUseLab(LoggedCampaign):
         super().__init__(site, campaign)
         self.work = site.cluster.work / campaign
         self.controller = Controller(self.work / "controller")
+        self.suite = SUITES[0]
         self.binaries = site.settings.cache / "bundles" / site.version / "bin"
 
     @cached_property
@@ -114,7 +116,7 @@ class FirstUseLab(LoggedCampaign):
     def replace_machines(self, names: Sequence[str]) -> None:
         """Fresh machines have new host keys, which the user has not accepted."""
         self.controller.disconnect()
-        nodes.recreate(self.site.settings, names)
+        nodes.recreate(self.site.settings, names, self.suite)
         self.prepare(names)
 
     def prepare(self, names: Sequence[str]) -> None:

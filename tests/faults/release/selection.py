@@ -83,7 +83,7 @@ LEFT_OUT = {
     ),
     "They test Kubernetes itself. Run them for a new Kubernetes version": "conformance queries previews",
     "They need VMs, supplied images or a package index": (
-        "vm power-cuts own-kernel supplied untested-addons first-use cloud"
+        "vm power-cuts own-kernel supplied untested-addons first-use cloud systems"
     ),
     "It needs a package index. Run it before every release": "quick-start",
 }

@@ -37,6 +37,7 @@ from tests.faults.runs.final_state import unsettled
 from tests.faults.security import own_ca, rotate_ca
 from tests.faults.simulation import model, planted, soak
 from tests.faults.supplied import supplied
+from tests.faults.systems import systems
 from tests.faults.upgrade import debian_13
 from tests.faults.vms import own_kernel, power_cuts, vm
 
@@ -481,6 +482,7 @@ SECTIONS: dict[str, Section] = {
     "first-use": first_use.section,
     "quick-start": quick_start_campaign.section,
     "cloud": cloud.section,
+    "systems": systems.section,
     "own_ca": own_ca.section,
     "rotate_ca": rotate_ca.section,
     "adoption": adoption.section,

@@ -81,6 +81,7 @@ SUBJECTS = {
     "local-proxies-move": "From a VIP to local proxies and back, with outages of both load balancers",
     "first-use": "The README's commands and the manual's numbered steps, run from their text",
     "quick-start": "The README's cluster grows, is upgraded, loses machines and is restored, while kubectl is probed",
+    "systems": "Patches, Debian unstable, the newest ansible-core, nftables mode, release binaries and arm64",
     "cloud": "The quick start behind NAT and a filter, and WireGuard on public addresses",
     "own_ca": "A new cluster under a company's intermediate CAs",
     "rotate_ca": "All CAs and the service account key rotated, rolled back, extended, and replaced after a leak",

@@ -125,6 +125,15 @@ def test_hosts_fetch_the_bundle_from_the_host_that_shares_it() -> None:
     assert schedule(world).inputs("w1")["bundle_urls"] == []
 
 
+def test_a_host_with_another_architecture_gets_its_bundle_from_the_controller() -> None:
+    world = blank()
+    for name, node in world.nodes.items():
+        node["release_arch"] = "arm64" if name == "w1" else "amd64"
+    found = schedule(world, software=SoftwareDelivery(shared=True))
+    assert found.inputs("w1")["bundle_urls"] == []
+    assert len(found.inputs("cp2")["bundle_urls"]) == 1
+
+
 def test_running_machines_of_an_external_etcd_are_checked_for_a_restart() -> None:
     found = schedule(external())
     assert hosts_of(found, "etcd_configured") == {"etcd1", "etcd2", "etcd3"}

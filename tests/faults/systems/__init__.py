@@ -1,0 +1,1 @@
+"""Campaigns on the systems and versions that users run beside the defaults."""
