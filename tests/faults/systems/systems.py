@@ -24,6 +24,8 @@ from lab.releases import RELINKED
 from tests import quick_start
 from tests.e2e.support import Site
 from tests.faults.first_use import first_use, quick_start_campaign
+from tests.faults.first_use.first_use_controller import HOME
+from tests.faults.first_use.first_use_lab import USER
 from tests.faults.first_use.quick_start_lab import QuickStartLab, playbook
 from tests.faults.networking.proxy_lab import require
 from tests.faults.reports import report_rows
@@ -114,7 +116,15 @@ def install_binaries(lab: QuickStartLab) -> None:
 
 
 def run_workflow_script(lab: QuickStartLab) -> None:
-    raise NotImplementedError
+    lab.start_again(MACHINES)
+    lab.deliver_checkout()
+    lab.accept_host_keys(MACHINES)
+    lab.provide_kubectl()
+    added = f"{HOME}/added"
+    lab.add_overrides(added)
+    files = [f"--inventory-file {added}/{path.name}" for path in lab.controller.path(added).iterdir()]
+    output = lab.shell(f"python3 -m maintenance.quick_start {lab.address('cp1')} {USER} {' '.join(files)}").text
+    require(first_use.READY_ROW.findall(output) == ["cp1"], "the script's kubectl has not listed the node as Ready")
 
 
 def groups(lab: QuickStartLab) -> dict[int, Steps]:

@@ -14,6 +14,7 @@ from bench.operations import PLANNED_SECONDS
 from lab import bundle
 from lab.podman import containers, inside
 from lab.releases import release
+from tests import scheduled_job
 from tests.faults.first_use.quick_start_lab import QuickStartLab, playbook
 from tests.faults.networking.proxy_lab import require
 from tests.lanes import KUBE_VERSION
@@ -77,7 +78,7 @@ def run_job(lab: QuickStartLab) -> None:
     machine, before = lab.machine(list(lab.hosts())[-1]), boots()
     inside(lab.site.settings, machine, "touch /run/reboot-required")
     lab.set_variables(kube_flannel_version=None)
-    for command in JOB:
+    for command in scheduled_job.commands():
         lab.run(command)
     lab.prepare([machine])
     rebooted = [name for name, started in boots().items() if started != before[name]]
