@@ -19,7 +19,7 @@ from lab.settings import LAB_DIR
 
 SUITE = "trixie"
 BASE_PACKAGES = (
-    "base-files", "coreutils", "dash", "libc-bin", "iptables", "nftables", "ipset", "conntrack", "iproute2",
+    "base-files", "coreutils", "dash", "libc-bin", "iptables", "nftables", "ipset", "kmod", "conntrack", "iproute2",
 )  # fmt: skip
 NFT = "xtables-nft-multi"
 NFT_COMMANDS = tuple(f"{family}tables{suffix}" for family in ("ip", "ip6") for suffix in ("", "-save", "-restore"))

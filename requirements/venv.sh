@@ -104,7 +104,7 @@ If you have one elsewhere, add PYTHON=/path/to/python3 to the make command."
     if [ "$kind" = run ] && newer=$(find_python 13 "${candidates[@]}"); then
         python=$newer
         requirements+=(requirements/newest.txt)
-        # shellcheck disable=SC2207 # package names have no spaces, and bash 3.2 has no mapfile
+        # shellcheck disable=SC2207 # word splitting - the names have no spaces, and bash 3.2 has no mapfile
         packages=(-c requirements/newest.txt $(sed -n 's/==.*//p' requirements/run.txt))
     fi
 fi
