@@ -25,7 +25,7 @@ sys.path.insert(0, str(ROOT / ".build" / "collections"))
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources, pod_networks  # noqa: E402 - see above
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.checksums import CHECKSUMS  # noqa: E402 - see above
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of  # noqa: E402 - see above
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import RELEASES  # noqa: E402 - see above
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION, RELEASES  # noqa: E402 - see above
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import (  # noqa: E402 - see above
     Download,
     Opener,
@@ -52,10 +52,12 @@ def versions() -> list[str]:
 def wanted() -> dict[str, Download]:
     """Every file that a release needs, keyed by upstream URL, without a checksum."""
     found = {}
-    for version in versions():
+    # A running cluster keeps an etcd that an earlier release has pinned.
+    etcds = sorted(set(re.findall(r"/etcd-v([\d.]+)-linux", " ".join(CHECKSUMS))))
+    for version, etcd in [*((version, "") for version in versions()), *((DEFAULT_VERSION, etcd) for etcd in etcds)]:
         for arch in download_sources.ARCHITECTURES:
             for family in ("", *download_sources.STATIC_FAMILIES):
-                for row in files_of(version, arch, ROLES, family=family):
+                for row in files_of(version, arch, ROLES, family=family, chosen={"etcd": etcd}):
                     found[row["urls"][0]] = Download(row["path"], tuple(row["urls"]), "", 0, tuple(row["sums_urls"]))
     return found
 

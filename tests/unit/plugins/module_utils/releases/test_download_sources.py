@@ -88,7 +88,8 @@ def test_checksums_are_of_files_that_are_published() -> None:
         for version in (*VERSIONS, "1.34.4")  # an older patch that is still pinned
         for arch in subject.ARCHITECTURES
         for family in ("", *subject.STATIC_FAMILIES)
-        for row in files_of(version, arch, subject.NODES, family=family)
+        for etcd in ("", "3.5.32", "3.6.5")  # earlier pins, which running clusters keep
+        for row in files_of(version, arch, subject.NODES, family=family, chosen={"etcd": etcd})
         for url in row["urls"]
     }
     assert set(CHECKSUMS) <= published, "the table tells of files that no release needs"
