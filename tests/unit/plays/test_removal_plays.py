@@ -221,7 +221,7 @@ def test_the_same_worker_again(make: Make) -> None:
     ]
     assert plays.play("replace_node", "-e", "nodes=w1", "-e", "replace_anew=true") == 0, plays.output
     order = plays.order()
-    assert order[:3] == ["kube_drain w1", "node_reset w1", "kube_node_absent w1"]
+    assert order[:4] == ["bundle_files w1", "kube_drain w1", "node_reset w1", "kube_node_absent w1"]
     assert order.index("kubeadm w1") > order.index("bundle_images w1") > 2
     assert not [call for call in plays.calls if call.host == "w2"]
 
