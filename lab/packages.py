@@ -23,7 +23,8 @@ from lab.shell import output, parallel, run
 # The packages that the roles kube_monitor and etcd_backup install, and two tools that make a disk slow or full.
 # The node image has HAProxy, but a test can remove it to see it installed.
 PACKAGES = (
-    "prometheus", "prometheus-alertmanager", "prometheus-node-exporter", "rclone", "strace", "e2fsprogs", "haproxy",
+    "prometheus", "prometheus-alertmanager", "prometheus-node-exporter", "rclone", "openssh-client", "strace",
+    "e2fsprogs", "haproxy",
 )  # fmt: skip
 MIRROR = "http://deb.debian.org/debian"
 # These paths are inside the nodes.
