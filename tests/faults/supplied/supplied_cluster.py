@@ -21,6 +21,8 @@ from tests.lanes import KUBE_VERSION
 MACHINES = ("lb1", "cp1", "w1", "w2")
 # The lab builds flannel, so it is not a supplied network.
 CALICO, FLANNEL = "calico", ""
+# Kyverno and Rook do not support the default Kubernetes version.
+OLDER_STEPS = {*range(30, 40), *range(60, 70)}
 
 
 def selected_network(folder: Path, *, built: bool) -> str:
@@ -41,7 +43,8 @@ class SuppliedCluster(AddonCampaign):
         super().__init__(site, only, reuse=reuse)
         self.built = reuse and (site.inventory / ".kube" / "config").exists()
         self.network = selected_network(site.inventory, built=self.built)
-        if self.network == FLANNEL and not self.built:
+        needs_older = not only or not OLDER_STEPS.isdisjoint(only)
+        if self.network == FLANNEL and not self.built and not needs_older:
             # Only Calico's steps upgrade the cluster.
             site.version = KUBE_VERSION
 
