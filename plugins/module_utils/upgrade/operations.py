@@ -143,23 +143,17 @@ class ContainerdUpgrade(NodeOperation):
         return [machine.name for machine in snapshot.nodes if machine.report and self._is_outdated(machine)]
 
     def _keeps(self, machine: Machine, name: str) -> bool:
-        return containerd.is_kept(
-            name, machine.facts.kubernetes.version_of(name), self.targets[name], may_roll_back=name in self.typed
-        )
+        installed = machine.facts.kubernetes.version_of(name)
+        return containerd.is_kept(name, installed, self.targets[name], may_roll_back=name in self.typed)
 
     def _is_outdated(self, machine: Machine) -> bool:
+        runc, installed = (machine.facts.kubernetes.version_of(name) for name in (RUNC, CONTAINERD))
         # A runc that reports no version may be a deliberate wrapper, so it is no reason to drain a node.
-        if machine.facts.kubernetes.version_of(RUNC) not in (None, self.targets[RUNC]) and not self._keeps(
-            machine, RUNC
-        ):
+        if runc not in (None, self.targets[RUNC]) and not self._keeps(machine, RUNC):
             return True
         running = machine.node.runtime if machine.node else ""
-        return containerd.needs_upgrade(
-            machine.facts.kubernetes.version_of(CONTAINERD),
-            self.targets[CONTAINERD],
-            running,
-            may_roll_back=CONTAINERD in self.typed,
-        )
+        may_roll_back = CONTAINERD in self.typed
+        return containerd.needs_upgrade(installed, self.targets[CONTAINERD], running, may_roll_back=may_roll_back)
 
     def inputs(self, machine: Machine) -> dict[str, Any]:
         changed = [name for name in self.targets if not self._keeps(machine, name)]

@@ -26,8 +26,8 @@ def test_every_other_component_has_a_pinned_module(version: str) -> None:
 
 def test_the_kubernetes_images_have_glibc_and_agnhost_comes_from_another_build() -> None:
     wanted, agnhost = release("1.33.4"), Path("/default/agnhost")
-    built = {name: Path("/cache", name) for name in components(wanted)}
-    images = {image.ref: image for group in prebuilt_images(wanted, built, agnhost).values() for image in group}
+    built = {name: Path("/cache", name) for name in components(wanted)} | {"agnhost": agnhost.parent}
+    images = {image.ref: image for group in prebuilt_images(wanted, built).values() for image in group}
     assert all(image.on_debian for ref, image in images.items() if ref.endswith(":v1.33.4"))
     assert not images["registry.k8s.io/etcd:3.5.33-0"].on_debian
     assert images[wanted.test_image].files == {"agnhost": agnhost}
