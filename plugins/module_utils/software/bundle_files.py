@@ -23,7 +23,7 @@ from ..host.file_specs import check_path
 from ..host.host import Host, Labeller
 from ..host.kubernetes import BUNDLE_STATE, RUNC_PATHS, read_versions
 from .bundle import Bundle, BundleFile, check_bundle, parse_bundle
-from .packaged_files import BINARIES, packaged_paths
+from .packaged_files import OWNERS, packaged_paths
 
 TEMPORARY = ".{}.quorum-new"
 ETCD = "/usr/bin/etcd"
@@ -228,9 +228,10 @@ def check_versions(bundle: Bundle, source: str, required: Mapping[str, object]) 
 def select_files(host: Host, bundle: Bundle, roles: list[str], only: list[str] | None) -> list[BundleFile]:
     """The binaries for this host. A downloaded release omits those that packages provide, and may not list them."""
     listed = {file.install for file in bundle.files}
-    unlisted = {BINARIES[name] for name in only or () if name in BINARIES} - listed
+    paths = {os.path.basename(path): path for path in OWNERS}
+    unlisted = {paths[name] for name in only or () if name in paths} - listed
     kept = packaged_paths(host, unlisted | listed if bundle.keeps_packages else unlisted, bundle.kube_version)
-    names = None if only is None else [name for name in only if BINARIES.get(name) not in kept]
+    names = None if only is None else [name for name in only if paths.get(name) not in kept]
     return [file for file in bundle.files_for(roles, names) if file.install not in kept]
 
 

@@ -117,6 +117,11 @@ def test_a_node_with_packages_keeps_them_and_downloads_nothing(packaged: Node) -
     assert packaged.install(OLD, "kubelet", "kubectl") == []
 
 
+def test_upgrade_cni_leaves_the_plugins_of_a_package_alone(packaged: Node) -> None:
+    packaged.host.write("/opt/cni/bin/flannel", "an older plugin")
+    assert packaged.install(OLD, "bridge", "flannel", "portmap") == ["/opt/cni/bin/flannel"]
+
+
 @pytest.mark.parametrize("path", [KUBELET, BRIDGE])
 def test_an_empty_file_of_a_package_is_replaced(packaged: Node, path: str) -> None:
     packaged.host.write(path, "")
