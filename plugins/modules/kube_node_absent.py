@@ -114,7 +114,10 @@ def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
     try:
-        module.exit_json(**call(module.params, check_mode=module.check_mode))
+        result = call(module.params, check_mode=module.check_mode)
+        for warning in result.pop("warnings", ()):
+            module.warn(warning)
+        module.exit_json(**result)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
 

@@ -15,6 +15,7 @@ from lab import bundle
 from lab.podman import containers, inside
 from lab.releases import release
 from tests import scheduled_job
+from tests.faults.first_use.first_use_lab import ANSIBLE_WARNING
 from tests.faults.first_use.quick_start_lab import QuickStartLab, playbook
 from tests.faults.networking.proxy_lab import require
 from tests.lanes import KUBE_VERSION
@@ -94,7 +95,9 @@ def never_goes_back(lab: QuickStartLab) -> None:
             ended = lab.shell(playbook(name), check=False)
             advice = f"kube_{component}_version to {PATCHES[component]}"
             require(ended.status and advice in " ".join(ended.text.split()), f"{name} has not refused: {ended.end()}")
-        lab.run(playbook("site"))
+        site = lab.shell(playbook("site"), check=False)
+        others = [line for line in ANSIBLE_WARNING.findall(site.text) if "keeps its image" not in line]
+        require(not site.status and not others, f"site has failed or warned: {others or site.end()}")
     finally:
         lab.set_variables(kube_etcd_version=PATCHES["etcd"], kube_flannel_version=None)
     require(container_ids(lab, "DaemonSet", "Node") == before, "a pod has restarted")
