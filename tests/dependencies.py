@@ -56,7 +56,7 @@ def plugins_by_name() -> dict[str, list[Path]]:
     """Return the files that implement each module, action, lookup, step and filter."""
     found: dict[str, list[Path]] = {}
     for folder in ("modules", "action", "lookup", "callback", "plugin_utils/steps"):
-        for path in (PLUGINS / folder).glob("*.py"):
+        for path in (PLUGINS / folder).rglob("*.py"):
             found.setdefault(path.stem, []).append(path)
     for path in (PLUGINS / "filter").glob("*.py"):
         for name in LITERAL.findall(path.read_text().partition("class FilterModule")[2]):

@@ -29,8 +29,9 @@ module_utils:
     pod_network: flannel, Calico and Cilium, with their upgrades and migration
     run_lock: The lock that allows one run at a time
     software: Downloads, packages, images and bundles
-  - site: The inventory's layout, and the plan of `site`
-  - operation: The cluster snapshot, and the planner of all rolling playbooks
+  - cluster: "The model of a cluster: the inventory's layout and inputs, and the parsed facts of its hosts"
+  - site: The plan of `site`
+  - operation: The cluster snapshot, the planner of all rolling playbooks, and a machine's maintenance
   - certificates: Inspecting and renewing certificates
     defrag: The timer that defragments etcd
     encryption: Encryption at rest and key rotation
@@ -81,6 +82,23 @@ plugin_utils:
   run_lock: The process that holds the run lock
   site: The inputs of the plan of `site`
   software: Building bundles, and running Helm and skopeo
-  steps: One file for each task that `quorum.kubeadm.step` runs
+  steps: One file for each task that `quorum.kubeadm.step` runs, by topic
   support: The archive of a support bundle
   verify: The report of `verify`
+steps:
+  adoption: The plans of `adopt` and `adopt_vip`
+  common: "What many playbooks need: options, the layout, the route to the API, and early refusals"
+  drills: The plan and the report of a drill
+  health: The plans and reports of `verify`, `status` and `diff`
+  init: Logging in to new machines, and proposing an inventory
+  legacy: Kept only for callers of their released names. No playbook uses them
+  monitoring: The inputs of the monitors and of Thanos
+  network: The pod network, the API endpoint, node addresses and local proxies
+  power: Reboots, shutdown and startup
+  recovery: Backups, restores, quorum recovery and freeing etcd's space
+  removal: Removing, replacing and resetting machines
+  rolling: Taking a machine out of service and returning it, and light repairs
+  security: Certificates, CA rotation and encryption at rest
+  site: The plan, schedule and report of `site`, its port checks, and bundles
+  support: Support bundles
+  upgrade: Upgrades and rolling restarts

@@ -28,7 +28,7 @@ The [reference](../docs/modules.md) lists the public plugins.
 `module_utils/` and `plugin_utils/` are private.
 
 To follow a task, start at its name: `quorum.kubeadm.NAME` is in `modules/` or `action/`, and a
-`quorum.kubeadm.step` is in `plugin_utils/steps/`. The unit tests in `tests/unit/plugins/` have the same directories.
+`quorum.kubeadm.step` is below `plugin_utils/steps/`. The unit tests in `tests/unit/plugins/` have the same directories.
 """
 LAYERS_INTRO = "## module_utils\n\nA package imports only from lower layers. Every package may import `errors.py`.\n"
 
@@ -76,6 +76,10 @@ def render_plugins() -> str:
             "## plugin_utils\n",
             *table(
                 ("Package", "Contents"), directory_rows(PLUGINS / "plugin_utils", load(SOURCE)["plugin_utils"], PLUGINS)
+            ),
+            "## Steps\n",
+            *table(
+                ("Topic", "Contents"), directory_rows(PLUGINS / "plugin_utils/steps", load(SOURCE)["steps"], PLUGINS)
             ),
         ]
     )

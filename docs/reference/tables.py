@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.own_ca_variables import NAMES as CA_VARIABLES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.live_inputs import INPUTS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall import ports
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.rules import IP_PROTOCOLS, VRRP
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import RELEASES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs import INPUTS
 
 from .source import table
 

@@ -10,17 +10,19 @@ from typing import Any
 
 from ansible.errors import AnsibleFilterError
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster import layout, scope
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import parse_settings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import failure_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import layout, scope
+from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.run_groups import (
     SoftwareDelivery,
     is_changed,
     run_groups,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import parse_settings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import LATEST_FACTS, SITE_PLAN
@@ -138,7 +140,16 @@ def etcd_from_plan(
 
 
 def etcd_upgrade_refusal(etcd: Mapping[str, Any], kube_version: str) -> str:
-    return str(etcd_status.etcd_upgrade_refusal(etcd, kube_version))
+    """Why etcd cannot be upgraded to the version for this Kubernetes. Empty if it can. etcd: as in etcd_info."""
+    from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.external_etcd import version_refusal  # noqa: PLC0415 - Ansible imports all filters in every run
+
+    target = component(kube_version, "etcd")
+    for member in etcd["members"]:
+        if not member["healthy"]:
+            return str(NextStep(f"{member['name'] or member['id']} is not healthy: repair it, ", THEN_RERUN))
+        if refusal := version_refusal(str(member["version"]), target):
+            return f"{member['name']}: {refusal[0]}; {refusal[1].lower()}"
+    return ""
 
 
 def monitored_hosts(
@@ -151,7 +162,7 @@ def monitored_hosts(
 
 def fixed_differences(node: Mapping[str, Any], playbook: str = "") -> list[str]:
     """Settings of a control plane that this playbook cannot change, but that differ in the inventory."""
-    from ansible_collections.quorum.kubeadm.plugins.module_utils.site import live_inputs  # noqa: PLC0415 - Ansible imports all filters in every run
+    from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster import live_inputs  # noqa: PLC0415 - Ansible imports all filters in every run
 
     settings = parse_settings(plain(node))
     found = live_inputs.find_differences("", settings, playbook) if settings else ()

@@ -10,6 +10,7 @@ from typing import Any
 
 from ansible.errors import AnsibleFilterError
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import address_of, given_address
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import split
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import pem
@@ -17,7 +18,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import config as kubeadm_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import etcd_config
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of, given_address
 
 
 def init_documents(cluster: Mapping[str, Any], node: Mapping[str, Any]) -> list[dict[str, Any]]:

@@ -14,11 +14,11 @@ from ansible import context
 from ansible.errors import AnsibleFilterError
 from ansible.utils.display import Display
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster import scope
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.group_names import misnamed_groups, no_hosts_error
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.user_text import encoding_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import scope
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.group_names import misnamed_groups, no_hosts_error
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.selection import check_task_filters
 
 # With these options Ansible runs nothing, and may have no inventory.

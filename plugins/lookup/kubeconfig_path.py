@@ -44,7 +44,7 @@ from typing import Any
 from ansible.errors import AnsibleUndefinedVariable
 from ansible.plugins.lookup import LookupBase
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import PLANES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import PLANES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import run_kubeconfig
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import default_path
 

@@ -14,7 +14,7 @@ ROOT = Path(__file__).resolve().parents[2]
 SHARED, SHARED_DEFAULTS = "kube_inputs", "kube"
 ROLES = sorted(path.name for path in (ROOT / "roles").iterdir() if path.is_dir() and path.name != SHARED_DEFAULTS)
 MODULES = sorted(path.stem for path in (ROOT / "plugins" / "modules").glob("*.py") if path.stem != "__init__")
-STEPS = sorted(path.stem for path in (ROOT / "plugins" / "plugin_utils" / "steps").glob("*.py"))
+STEPS = sorted(path.stem for path in (ROOT / "plugins" / "plugin_utils" / "steps").rglob("*.py"))
 # The modules whose action plugin is run_module.
 ROUTED = sorted(yaml.safe_load((ROOT / "meta" / "runtime.yml").read_text())["plugin_routing"]["modules"])
 BLOCKS = ("block", "rescue", "always")

@@ -13,7 +13,7 @@ import pytest
 from jinja2 import Environment, nodes
 
 from ansible_collections.quorum.kubeadm.plugins.filter.scope import OPTIONAL_GROUPS
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.group_names import OWN
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.group_names import OWN
 from tests.consistency.repo import load, playbook_files
 from tests.consistency.rules import rule
 

@@ -7,7 +7,7 @@ import re
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.own_ca_variables import NAMES as CA_VARIABLES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs import INPUTS, LiveInput
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.live_inputs import INPUTS, LiveInput
 from docs.reference.variables import is_for_users
 from tests.consistency.repo import ROOT, SHARED, options
 

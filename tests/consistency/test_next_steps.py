@@ -13,9 +13,9 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.live_inputs import INPUTS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, alternatives_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs import INPUTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from tests.consistency.repo import ROLES, ROOT, load, options, tasks, where

@@ -141,7 +141,7 @@ def test_new_controller_code_is_a_step() -> None:
     """A module that never calls exit_json only documents an action plugin."""
     pages = {name for name in MODULES if "exit_json" not in (ROOT / "plugins" / "modules" / f"{name}.py").read_text()}
     new = pages.difference(load(ROOT / "tests" / "released" / "names.yml")["modules"], public("modules"))
-    assert not new, "write plugins/plugin_utils/steps/NAME.py instead of a plugin"
+    assert not new, "write plugins/plugin_utils/steps/TOPIC/NAME.py instead of a plugin"
 
 
 def test_tasks_call_steps_through_the_step_action() -> None:

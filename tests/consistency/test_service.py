@@ -11,7 +11,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import maintenance_steps
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation import maintenance_steps
 from tests.consistency.repo import ROOT, playbook_files, tasks, where
 
 SERVICE = "playbooks/tasks/service/"

@@ -17,7 +17,12 @@ SHARED_OPTIONS = {"nodes", "roll_until", "allow_downtime"}
 # It stops nothing that the common checks protect, and must work on a cluster that they would refuse.
 EXEMPT = {"repair_node"}
 # The files that may order machines or fill the group of phases/roll.yml: the planner, repair_node and released steps.
-MAY_SCHEDULE = ("module_utils/operation/", "module_utils/repair/", "steps/power_plan.py", "steps/upgrade_plan.py")
+MAY_SCHEDULE = (
+    "module_utils/operation/",
+    "module_utils/repair/",
+    "steps/legacy/power_plan.py",
+    "steps/legacy/upgrade_plan.py",
+)
 
 
 def rolling_playbooks() -> list[Path]:
@@ -33,7 +38,7 @@ def plan_step(playbook: Path) -> Path:
     else:
         names = re.findall(r"plan_step: (\w+)", text)
     assert len(names) == 1, f"{where(playbook)} must plan with phases/plan.yml"
-    return PLUGINS / "plugin_utils/steps" / f"{names[0]}.py"
+    return next((PLUGINS / "plugin_utils/steps").rglob(f"{names[0]}.py"))
 
 
 def calls_plan_roll(step: Path) -> bool:

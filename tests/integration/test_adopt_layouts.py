@@ -19,8 +19,8 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import plan, report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.containerd_config import nested
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.containerd_host import NodeContainerd
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs import CLUSTER
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import host_port
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import CLUSTER
 from tests.integration.test_adopt_info_containerd import NVIDIA, OLD_DEFAULTS, version_2
 from tests.unit.hand_built import ADDRESSES, API, ETCD, MANAGER, SCHEDULER, HandBuiltNode, described
 from tests.unit.kubespray_node import KubesprayNode

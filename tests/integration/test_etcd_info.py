@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.client import member_id
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import network_probes
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import local_etcd
+from ansible_collections.quorum.kubeadm.plugins.module_utils.node_facts import local_etcd
 from tests.integration.certificates import Authority
 from tests.integration.etcd_cluster import EtcdCluster, Make, eventually
 from tests.integration.servers import LOOPBACK, free_port

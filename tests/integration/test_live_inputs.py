@@ -14,10 +14,10 @@ from typing import Any
 import pytest
 import yaml
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.live_inputs import SITE, UPGRADE, find_differences
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_host import STORED
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import parse_settings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import format_documents
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs import SITE, UPGRADE, find_differences
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_host import STORED
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import parse_settings
 from tests.integration.servers import program
 from tests.unit.running_cluster import desired, running
 

@@ -12,8 +12,8 @@ from unittest.mock import patch
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import ADMIN_CONF
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import client_servers, kubeconfig_failover
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import StoredKubeconfig
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import ClientServers, Health, Tree

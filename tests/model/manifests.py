@@ -12,11 +12,11 @@ from typing import Any
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.steps import FILE_FLAGS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import extra_args
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.setting_documents import SECTIONS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import manifest_image
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.manifest_flags import flag, written_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, ETCD
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import extra_args
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.setting_documents import SECTIONS
 from tests.model.inventory import ADDRESSES
 
 MOUNTED_FILE = re.compile(r"path: (\S+)\n +type: File\n")

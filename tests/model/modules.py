@@ -9,6 +9,8 @@ from functools import lru_cache
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import KUBELET_CONF
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster import running_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import client_url, peer_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.health import Sample, build_sample
@@ -21,8 +23,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power import record
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.health import SERVICES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import read_haproxy
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import running_host
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import cluster as upgrade_cluster
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.host import read_certificates
 from tests.model import kubeadm

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_host import STORED
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_plan import CORDON_ANNOTATION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import (
     CILIUM_CONFIG,
     DAEMONS,
     SERVED_LABEL,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_host import STORED
 from tests.model.etcd import Node
 from tests.model.inventory import ADDRESSES, CILIUM_POOL
 from tests.unit.running_cluster import FLANNEL

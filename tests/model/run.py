@@ -12,6 +12,7 @@ from typing import Any
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import ROTATION_CONFIG_MAP
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import ClusterLayout, make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
     THEN_RERUN,
     Manual,
@@ -21,10 +22,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import CA_ROTATION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import config_map_refusal
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import ClusterLayout, make_layout
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import step_class
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.cluster_version import find_version
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.common.cluster_version import find_version
 from tests.model import modules
 from tests.model.inventory import ADDRESSES, PROXIES, VERSION, VIP_VARIABLE, desired_settings
 from tests.model.machine import Machine

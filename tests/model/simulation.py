@@ -30,8 +30,8 @@ CLOCK_READERS = [
     for name in (
         "action.ca_rotation_host",
         "plugin_utils.operation.inspection",
-        "plugin_utils.steps.ca_rotation_keys",
-        "plugin_utils.steps.ca_rotation_plan",
+        "plugin_utils.steps.security.ca_rotation_keys",
+        "plugin_utils.steps.security.ca_rotation_plan",
     )
 ]
 CACHE_SIZE = 10_000

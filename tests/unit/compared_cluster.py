@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Shell, read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
 from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.explanation import explain_rows
@@ -17,9 +18,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.peers impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.symptoms import failing_hosts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import config_plan, receipts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.causes import causes_first
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_compare import compare_hosts
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.health.verify_compare import compare_hosts
 from tests.unit.doubles.processes import write
 
 PLANES, WORKERS = ["cp1", "cp2", "cp3"], ["w1", "w2"]

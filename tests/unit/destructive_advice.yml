@@ -54,7 +54,7 @@ module_utils/site/checks.py dead_cluster_step (recover_quorum, reset, restore_cl
   No API server is ready. All follow "start it". recover_quorum needs a possible survivor, and no member with quorum.
   The others need every control plane and etcd host read, and no API server that responds. restore_cluster also needs
   all control planes fresh.
-module_utils/site/foreign.py _host_step (reset): >-
+module_utils/cluster/foreign.py _host_step (reset): >-
   Another tool has set up this host, but not the cluster. It is for a host on which nothing is needed.
 module_utils/site/node_actions.py _check_blank (reset): >-
   A host that is to join is no node, but has etcd data or static pods. It is for a host on which nothing is needed.
@@ -71,10 +71,10 @@ module_utils/verify/known_errors.py _replace_member (recover_quorum, restore, re
   follows replace_node and "start the others", for a permanently lost majority.
 plugin_utils/site/own_ca_checks.py _different (reset): >-
   The cluster is new, and the host has another CA than the inventory. It follows "correct the variables".
-plugin_utils/steps/etcd_space_plan.py member_with_quorum (recover_quorum): >-
+plugin_utils/steps/recovery/etcd_space_plan.py member_with_quorum (recover_quorum): >-
   No member completed a linearizable read. It follows "start the missing members", for permanently lost ones.
-plugin_utils/steps/removal_plan.py FIX (recover_quorum): A constant.
-plugin_utils/steps/removal_plan.py plan (recover_quorum): >-
+plugin_utils/steps/removal/removal_plan.py FIX (recover_quorum): A constant.
+plugin_utils/steps/removal/removal_plan.py plan (recover_quorum): >-
   The API cannot be read. It follows "fix this problem", for a permanently lost quorum.
 roles/kube_monitor/files/rules.yml (recover_quorum): >-
   The alert EtcdQuorumLost. It follows "start the members", for permanently lost ones.

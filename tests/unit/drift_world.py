@@ -8,12 +8,12 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import extra_args
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.setting_documents import SECTIONS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.node_files import read_node_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.nodes import summarize
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import extra_args
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.setting_documents import SECTIONS
 from tests.unit import running_cluster
 from tests.unit.doubles.api import ApiRequest, FakeApi
 from tests.unit.running_cluster import FOLDER

@@ -8,11 +8,11 @@ import re
 import tempfile
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs import GROUP_NAMES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.software_origin import KUBELET_UNIT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import PreflightResult, run_preflight
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.software import HOST_PACKAGES, LB_PACKAGES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import GROUP_NAMES
 
 GIB = 1 << 30
 VIP = "10.0.0.100"

@@ -34,7 +34,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation import keyring
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation.host_results import read_facts
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.ca_rotation_keys import keys_of
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.security.ca_rotation_keys import keys_of
 from tests.unit.doubles.api import FakeApi
 
 STACKED = {

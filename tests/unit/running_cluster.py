@@ -10,14 +10,14 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.network_probes import BackgroundProbes
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import config
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import running_host
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import (
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster import running_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import (
     ControlPlaneSettings,
     parse_settings,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.network_probes import BackgroundProbes
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import config
 from tests.unit.doubles.api import FakeApi
 
 FOLDER = Path(__file__).parent / "kubeadm_files"

@@ -10,6 +10,7 @@ from dataclasses import replace
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster import scope
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import parse_etcd_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.membership_plan import (
@@ -23,7 +24,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import Node
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.machines import member_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.request import parse_request
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import scope
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot import file as snapshot_file
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import checks as verify
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import nodes as verify_nodes

@@ -12,6 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..cluster.foreign_vip import CHECK, foreign_balancers, takeover_step
 from ..common.addresses import is_address
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import (
@@ -30,7 +31,6 @@ from ..common.text_tables import host_list
 from ..load_balancer.vip import interface_for, vrid
 from ..operation.plan import OperationPlan
 from ..operation.snapshot import BALANCER, CONTROL_PLANE, ClusterSnapshot, Machine
-from ..site.foreign_vip import CHECK, foreign_balancers, takeover_step
 from .balancer_config import OriginalBalancer
 from .balancer_files import BRIDGED, MANAGED, ORIGINAL
 

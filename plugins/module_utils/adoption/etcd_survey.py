@@ -15,6 +15,8 @@ from dataclasses import asdict, dataclass, field
 from typing import Any
 from urllib.parse import urlsplit
 
+from ..cluster.running_settings import ETCD
+from ..cluster.setting_documents import API
 from ..common.addresses import LOOPBACKS, is_address
 from ..common.secret_flags import shown_value
 from ..etcd.cluster_status import client_url, peer_url
@@ -22,8 +24,6 @@ from ..etcd.environment import DATA_DIR, NOT_SUPPORTED, etcd_inputs, problems
 from ..etcd.stacked_flags import DEFAULTS, OWNED, TUNING, environment_name, is_managed_flag, tuning_inputs
 from ..host.manifest_flags import flag, with_flag, with_lines_after, without_flags
 from ..kubeadm.mounted_files import ETCD_CERTIFICATE_VOLUME
-from ..site.running_settings import ETCD
-from ..site.setting_documents import API
 from .etcd_files import CA, CA_KEY, CLIENT_FLAGS, POD, UNCHANGED
 from .stored import cluster_document
 from .survey import MIGRATE, Survey, non_empty

@@ -8,6 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from ..cluster.foreign import OWN_FLAG
+from ..cluster.running_settings import ETCD, extra_args
+from ..cluster.setting_documents import API
 from ..common.addresses import LOCAL_HOSTS
 from ..common.next_steps import OR, NextStep, Playbook, Shell, UnsetVariable
 from ..common.urls import host_port, split_endpoint, with_port
@@ -18,9 +21,6 @@ from ..host.other_tools import TOOLS
 from ..host.second_manifests import parse_second_manifests
 from ..releases.version_skew import ETCD_UPGRADE_FROM
 from ..releases.versions import RELEASES, ComponentVersions
-from ..site.foreign import OWN_FLAG
-from ..site.running_settings import ETCD, extra_args
-from ..site.setting_documents import API
 from . import kubespray
 from .etcd_survey import as_stacked, survey_etcd
 from .kubelet_config import NODE_IP, flag_values

@@ -14,6 +14,8 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
+from ..cluster.running_settings import ETCD
+from ..cluster.setting_documents import SCHEDULER
 from ..common.next_steps import NextStep
 from ..common.paths import KUBESPRAY_PKI
 from ..common.reversible import disable_unit, with_rollback
@@ -26,8 +28,6 @@ from ..host.kubernetes import yaml_scalar
 from ..kubeadm.component_files import directory
 from ..kubeadm.components import FILES, VOLUMES
 from ..reset.owned import CONTAINERD, ETC, PKI, UNIT_FILES
-from ..site.running_settings import ETCD
-from ..site.setting_documents import SCHEDULER
 from .host_settings import ASSIGNMENT
 from .static_pods import ALWAYS_ARCHIVED, ARCHIVED
 from .stored import cluster_document, document_of, kubelet_document

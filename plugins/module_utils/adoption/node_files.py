@@ -38,9 +38,9 @@ from ..kube.node_labels import ManagedSettings, managed_settings
 from ..kubeadm.config import API_VERSION, AUDIT_POLICY
 from ..kubeadm.mounted_files import named_files, used_sockets
 from ..kubeadm.static_pods import API, ETCD
+from ..node_facts.host_queries import endpoint_name
 from ..reset.origin import read_foreign_vips
 from ..reset.owned import KEEPALIVED, KUBELET_CONF, PKI
-from ..site.host_queries import endpoint_name
 from . import kubespray, layout, record
 from .containerd_config import RESTRICTS_OOM, SANDBOX, SYSTEMD_CGROUP, effective, nested, short_name
 from .containerd_host import NodeContainerd

@@ -10,6 +10,9 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
+from ..cluster.endpoint_host import endpoint_host
+from ..cluster.foreign_vip import serving_hosts
+from ..cluster.scope import BALANCERS, PLANES, WORKERS
 from ..common.addresses import LOCAL_HOSTS, first, split
 from ..common.findings import Finding, fatal
 from ..common.input_types import as_dict, as_list
@@ -22,9 +25,6 @@ from ..common.version import known_version
 from ..kubeadm.patches import VARIABLE as PATCHES
 from ..operation.plan import OperationPlan
 from ..releases.versions import RELEASES, supported
-from ..site.endpoint_host import endpoint_host
-from ..site.foreign_vip import serving_hosts
-from ..site.scope import BALANCERS, PLANES, WORKERS
 from . import proxies
 from .etcd_plan import EtcdConversion
 from .group_variables import group_of

@@ -8,12 +8,12 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Any
 
+from ..cluster.setting_documents import API
 from ..common.addresses import LOCAL_HOSTS
 from ..common.urls import split_endpoint
 from ..host.kubernetes import yaml_scalar
 from ..host.manifest_flags import flag
 from ..load_balancer import local_proxy
-from ..site.setting_documents import API
 from . import kubespray
 from .survey import MANAGED, Survey
 

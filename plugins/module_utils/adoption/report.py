@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
+from ..cluster.foreign_vip import TAKE_OVER, takeover_step
 from ..common.findings import Finding
 from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.text_tables import host_list
@@ -15,7 +16,6 @@ from ..kubeadm import proxy_mode
 from ..load_balancer import local_proxy
 from ..releases.version_skew import upgrade_path
 from ..releases.versions import DEFAULT_VERSION, release_for, supported
-from ..site.foreign_vip import TAKE_OVER, takeover_step
 from .plan import ROLLBACK, AdoptionPlan, AdoptionRequest
 
 QUORUM = 3

@@ -13,6 +13,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..cluster.foreign import OWN_FLAG
+from ..cluster.running_settings import ETCD, extra_args
+from ..cluster.setting_documents import API
 from ..common.flag_values import REPEATED, render_flags
 from ..common.next_steps import NextStep, SetVariable, Shell
 from ..common.unchecked import mapping, rows
@@ -26,9 +29,6 @@ from ..host.second_manifests import SecondManifest
 from ..kubeadm import components, patches
 from ..kubeadm.config import WATCH_GRACE
 from ..kubeadm.mounted_files import flag_file
-from ..site.foreign import OWN_FLAG
-from ..site.running_settings import ETCD, extra_args
-from ..site.setting_documents import API
 from .pod_patches import WILDCARDS, Placeholders, main_container, pod_patch
 from .survey import MIGRATE, Survey, non_empty
 

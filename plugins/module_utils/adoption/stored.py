@@ -11,6 +11,8 @@ from collections.abc import Mapping
 from datetime import timedelta
 from typing import Any
 
+from ..cluster.setting_documents import SECTIONS
+from ..cluster.setting_values import flatten
 from ..common.addresses import LOCAL_HOSTS, first
 from ..common.next_steps import CONTROLLER, NextStep, Shell
 from ..common.unchecked import items, mapping
@@ -21,8 +23,6 @@ from ..errors import InputError
 from ..host.kubernetes import yaml_scalar
 from ..kubeadm.config import cluster_dns
 from ..kubeadm.lifetimes import CA, LEAF, parse_duration
-from ..site.setting_documents import SECTIONS
-from ..site.setting_values import flatten
 from .survey import MIGRATE, Survey, non_empty
 
 Document = dict[str, Any]

@@ -11,11 +11,11 @@ from collections.abc import Mapping
 from dataclasses import MISSING, dataclass, field, fields
 from typing import Any
 
+from ..cluster import backup_encryption
 from ..common import user_text
 from ..common.next_steps import NextStep, Playbook
 from ..errors import InputError
 from ..host.file_specs import check_path
-from ..site import backup_encryption
 from ..snapshot.file import check_cluster
 from .manifest import ETCD, PKI
 

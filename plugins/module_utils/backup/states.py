@@ -11,10 +11,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict
 from typing import Any
 
+from ..cluster import backup_encryption
 from ..errors import InputError
 from ..host.file_cache import json_object
 from ..host.host import Host
-from ..site import backup_encryption
 from . import misplaced, peers
 from .config import BackupConfig
 from .coordination import BackupPeer, parse_peer

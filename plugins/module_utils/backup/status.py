@@ -10,10 +10,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
+from ..cluster.backup_findings import ENCRYPT_STEP, EXPOSED
 from ..common.next_steps import OR, NextStep, Playbook, SetVariable, Shell, Wait
 from ..common.prometheus import Sample, gauge
 from ..common.report_rows import Row, names
-from ..site.backup_findings import ENCRYPT_STEP, EXPOSED
 from .plan import LatestBackup, parse_latest
 
 # This file is stored in BackupConfig.state_dir.

@@ -12,6 +12,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from itertools import zip_longest
 
+from ..cluster.running_settings import flags_of
 from ..common.next_steps import CONTROLLER, Manual, NextStep, Playbook, Shell
 from ..common.paths import KUBELET_CONF, REPLACED, STATIC_PODS
 from ..common.report_rows import names
@@ -23,7 +24,6 @@ from ..host import config_catalog as catalog
 from ..host.config_catalog import ConfigFile
 from ..host.damage_advice import repair_step
 from ..host.kubeadm_files import COMPONENTS, KUBELET_CONFIG
-from ..site.running_settings import flags_of
 from ..verify.repairs import STATELESS, kill_container, restart_agent
 from .deviation import (
     Deviation,

@@ -10,8 +10,8 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..cluster.facts import NodeInfo
 from ..host import config_catalog as catalog
-from ..site.facts import NodeInfo
 
 CONTROL_PLANE, WORKER, MEMBER, BALANCER = "control_plane", "worker", "etcd", "load_balancer"
 # Many hosts that fail at once share a cause, so a few of them are enough.

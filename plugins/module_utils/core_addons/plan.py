@@ -15,12 +15,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from ..cluster.setting_values import flatten, missing_fields
 from ..common.next_steps import NextStep, Playbook
 from ..common.text_tables import host_list
 from ..common.unchecked import mapping
 from ..errors import InputError
 from ..kubeadm import coredns_deployment as stock
-from ..site.setting_values import flatten, missing_fields
 from .corefile import with_zones
 from .settings import RESOURCES, CoreAddonSettings, amount
 

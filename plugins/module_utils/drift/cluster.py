@@ -8,16 +8,16 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
+from ..cluster import live_inputs
+from ..cluster.facts import NodeInfo
+from ..cluster.node_address import check_address
+from ..cluster.running_settings import ControlPlaneSettings
 from ..common.addresses import is_address, parse_address
 from ..common.next_steps import OR, AddHost, NextStep, Playbook
 from ..common.secret_flags import shown_value
 from ..common.unchecked import mapping, rows
 from ..etcd.cluster_status import EtcdStatus
 from ..host.kubernetes import parse_version
-from ..site import live_inputs
-from ..site.facts import NodeInfo
-from ..site.node_address import check_address
-from ..site.running_settings import ControlPlaneSettings
 from .difference import MOVE, REPLACE, SITE, Difference, versus
 from .manifests import FLAG_VARIABLES
 

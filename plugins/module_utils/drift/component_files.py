@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
+from ..cluster.facts import NodeInfo
+from ..cluster.running_settings import has_volume
 from ..common.next_steps import NextStep, Playbook
 from ..common.unchecked import items
 from ..kubeadm.component_files import component_of
 from ..kubeadm.config import AUDIT_POLICY
 from ..kubeadm.static_pods import API
-from ..site.facts import NodeInfo
-from ..site.running_settings import has_volume
 from .difference import EDITED, PENDING, ROLLING_RESTART, UNLISTED, Difference
 
 FOUND = {

@@ -9,6 +9,9 @@ import json
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
+from ..cluster.facts import NodeInfo
+from ..cluster.kubelet_edits import describe_edit, keep_edit
+from ..cluster.setting_values import KUBEADM_FIELDS, flatten, missing_fields
 from ..common.next_steps import NextStep, Shell
 from ..common.secret_flags import HIDDEN, shown_flag, shown_value
 from ..common.secret_names import SECRET_FIELDS
@@ -18,9 +21,6 @@ from ..host.delivered import RESOLVED_CONF
 from ..host.kubeadm_files import KUBELET_CONFIG, MANIFESTS
 from ..host.kubelet_files import KUBEADM_FLAGS
 from ..kubeadm.config import CRI_SOCKET
-from ..site.facts import NodeInfo
-from ..site.kubelet_edits import describe_edit, keep_edit
-from ..site.setting_values import KUBEADM_FIELDS, flatten, missing_fields
 from .difference import EDITED, PENDING, ROLLING_RESTART, STORED, Difference, origin_of, versus
 
 CONFIG, SERVICE, UNMANAGED = "kubelet-config", "kubelet", "unmanaged"

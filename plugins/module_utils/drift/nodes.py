@@ -9,11 +9,11 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ..cluster.facts import NodeInfo
 from ..common.report_rows import counted
 from ..common.unchecked import mapping
 from ..host.kubeadm_files import COMPONENTS
 from ..host.kubelet_facts import FOLDER as DROP_INS
-from ..site.facts import NodeInfo
 from . import kubelet
 from .component_files import compare_files
 from .difference import PENDING, Difference, Unchecked, grouped

@@ -15,6 +15,7 @@ from functools import partial
 from typing import Any
 
 from ..certificates.read import NoCertificateError, handshake
+from ..cluster.facts import READY_STATUS
 from ..common import paths, x509
 from ..common.host_timeouts import scaled
 from ..common.http_client import Connection, answered, client_context
@@ -30,7 +31,6 @@ from ..host.network_probes import resolve
 from ..kubeadm.kubelet import KubeletService
 from ..kubeadm.kubelet_lease import lease_problem
 from ..load_balancer.endpoint_record import RECORD
-from ..site.facts import READY_STATUS
 from .balancer import read_proxy_ports, read_served
 from .names import ADMIN_CONFS, COMPONENT_CONFS, KUBELET_CONF, OTHER_CA, REACHED
 

@@ -7,14 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ..cluster import node_address
+from ..cluster.facts import NodeInfo
 from ..common.findings import Finding, fatal, warning
 from ..common.lost_machine import reach_or, remove_first
 from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Playbook, Rerun, SetVariable
 from ..etcd.quorum import check_restart
 from ..host.kubelet_files import KUBEADM_FLAGS
 from ..host.stopped_pods import CHECK as STOPPED_PODS
-from ..site import node_address
-from ..site.facts import NodeInfo
 from .facts import MoveFacts, MoveRequest, MoveStatus
 from .rewrite import canonical, family
 

@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
+from ..cluster.facts import NodeInfo
+from ..cluster.layout import ClusterLayout
 from ..common.findings import Finding
 from ..etcd.quorum import Cluster
-from ..site.facts import NodeInfo
-from ..site.layout import ClusterLayout
 
 
 @dataclass(frozen=True)

@@ -9,16 +9,16 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ..cluster.facts import NodeInfo
+from ..cluster.layout import LOCAL_ETCD
+from ..cluster.node_address import lost_addresses
 from ..common.findings import FATAL, Finding
 from ..common.next_steps import Playbook
 from ..common.text_tables import host_list
 from ..firewall.openings import owned_openings
 from ..kube.drain_findings import blocked
-from ..site.facts import NodeInfo
-from ..site.layout import LOCAL_ETCD
-from ..site.maintenance import API_SERVER, ETCD, PODS, plan_maintenance
-from ..site.node_address import lost_addresses
-from ..site.proxy_update import ProxyUpdate, plan_proxy_update
+from ..operation.maintenance import API_SERVER, ETCD, PODS, plan_maintenance
+from ..operation.proxy_update import ProxyUpdate, plan_proxy_update
 from . import checks
 from .facts import MoveFacts, MoveRequest, MoveStatus
 

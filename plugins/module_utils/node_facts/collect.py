@@ -14,6 +14,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from ..cluster import backup_encryption
 from ..common.paths import CONTAINERD_ROOT, PACKAGE_RECORD
 from ..common.units import EVICTION_GUARD
 from ..firewall import detect as firewall
@@ -27,7 +28,7 @@ from ..host.kubernetes import read_kubernetes
 from ..host.lock import still_busy
 from ..host.systemd import read_units
 from ..reset.origin import read_haproxy, read_origin
-from ..site import backup_encryption, host_queries
+from . import host_queries
 
 Facts = dict[str, Any]
 UNITS = ("containerd", "kubelet", "haproxy", "keepalived", "etcd", EVICTION_GUARD)

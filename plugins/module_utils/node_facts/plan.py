@@ -27,7 +27,7 @@ def start_reading_settings(
     host: Host, background: network_probes.BackgroundProbes
 ) -> Callable[[dict[str, Any]], dict[str, Any] | None]:
     """Returns a function that completes a control plane's settings with the results of the background queries."""
-    from ..site import running_host  # noqa: PLC0415 - see above
+    from ..cluster import running_host  # noqa: PLC0415 - see above
 
     return partial(running_host.add_stored, running_host.read_running(host, background))
 

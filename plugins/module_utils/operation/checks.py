@@ -12,6 +12,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from ..cluster.endpoint_host import MOVE_ENDPOINT
+from ..cluster.identity import check_identity
 from ..common.findings import Finding, fatal, warning
 from ..common.lost_machine import reach_or, remove_first, replace_first, replace_or_remove
 from ..common.next_steps import (
@@ -32,8 +34,6 @@ from ..etcd.quorum import Cluster, check_restart
 from ..host.stopped_pods import CHECK as STOPPED_PODS
 from ..kube import eviction_guard
 from ..kube.drain_findings import blocked
-from ..site.endpoint_host import MOVE_ENDPOINT
-from ..site.identity import check_identity
 from .order import RollOptions
 from .snapshot import BALANCER, CONTROL_PLANE, ETCD, WORKER, ClusterSnapshot, Machine
 

@@ -15,7 +15,7 @@ from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Playbook, Rerun
 from ..common.text_tables import host_list
 from ..common.x509 import comparable_name
-from ..site.proxy_update import CHECK
+from .proxy_update import CHECK
 from .snapshot import CONTROL_PLANE, ClusterSnapshot, Machine
 
 Snapshot = ClusterSnapshot[Machine]

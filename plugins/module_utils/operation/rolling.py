@@ -11,8 +11,8 @@ from dataclasses import dataclass, field, replace
 from ..common.findings import Finding
 from ..common.report_rows import counted
 from ..common.text_tables import host_list
-from ..site import maintenance as parts
 from . import checks
+from . import maintenance as parts
 from .checks import REDUNDANT, Snapshot
 from .duration import describe_duration
 from .order import ROLL_GROUP, RollOptions

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from ..common.text_tables import natural
-from ..site import maintenance as parts
+from . import maintenance as parts
 from .checks import Snapshot
 from .duration import Pace
 from .order import RollOptions, RollOrder, after, in_turn, roll_order, select

@@ -15,12 +15,12 @@ from datetime import datetime
 from functools import cached_property
 from typing import Any, Generic, TypeVar, cast
 
+from ..cluster.endpoint_host import endpoint_host, resolved_on
+from ..cluster.facts import NodeInfo, parse_node_info
 from ..common.findings import Finding
 from ..common.host_choice import best_host
 from ..etcd.quorum import Cluster
-from ..site.endpoint_host import endpoint_host, resolved_on
-from ..site.facts import NodeInfo, parse_node_info
-from ..site.maintenance import MACHINE, Maintenance, Topology, plan_maintenance
+from .maintenance import MACHINE, Maintenance, Topology, plan_maintenance
 
 CONTROL_PLANE, WORKER, ETCD, BALANCER, MONITOR = "control_plane", "worker", "etcd", "load_balancer", "monitor"
 ROLE_TITLES = {

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
+from ..cluster import foreign_vip
 from ..common.findings import Finding, fatal, warning
 from ..common.login_errors import login_step
 from ..common.next_steps import OR, NextStep, Playbook, Rerun, Shell, Wait, read_step
 from ..operation.checks import AGAIN, is_essential
 from ..operation.schedule import OUT_OF_SERVICE, Roll
 from ..operation.snapshot import BALANCER, CONTROL_PLANE, MONITOR
-from ..site import foreign_vip
 from .machines import PoweredCluster, PoweredMachine, boot_problems, foreign_cordon, invalid_certificates
 from .reboot_needed import INSTALL_PLUGIN
 from .reboot_order import RebootRequest, has_updates, is_half_changed, is_out_of_service

@@ -13,14 +13,14 @@ from ..addons.address_ranges import networks_of
 from ..addons.compatibility import KubernetesRange
 from ..addons.names import VARIABLE
 from ..addons.ports import ANYWHERE
+from ..cluster.facts import NodeInfo
+from ..cluster.host_rules import RAISE_CPU_LEVEL, cpu_level_problem
+from ..cluster.inputs import CONTROL_PLANE, LB, WORKER, SiteInputs
 from ..common.addresses import Network, overlap
 from ..common.findings import WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, read_step
 from ..common.report_rows import names
 from ..firewall import ports as pt
-from ..site.facts import NodeInfo
-from ..site.host_rules import RAISE_CPU_LEVEL, cpu_level_problem
-from ..site.inputs import CONTROL_PLANE, LB, WORKER, SiteInputs
 from ..site.plan import NEW
 from .context import PreflightContext
 from .kernel import modules_step

@@ -9,6 +9,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from ..cluster.inputs import CONTROL_PLANE
 from ..common import unchecked as read
 from ..common.findings import FATAL, WARNING, Finding
 from ..common.input_types import as_dict
@@ -19,7 +20,6 @@ from ..common.validators import truth
 from ..errors import KubeadmError
 from ..kubeadm import coredns_deployment as stock
 from ..site.etcd_plan import EXTERNAL
-from ..site.inputs import CONTROL_PLANE
 from .context import PreflightContext
 from .kubelet import read_settings
 

@@ -13,10 +13,10 @@ import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 
+from ..cluster.limits import RULES
 from ..common.findings import FATAL, Finding, fatal
 from ..common.next_steps import NextStep, SetVariable
 from ..common.text_tables import host_list, share_texts
-from ..site.limits import RULES
 
 INPUT = "input"
 INVALID = re.compile(r"([a-z]+(?:_[a-z0-9]+)*) (?:is|cannot be used:) ")

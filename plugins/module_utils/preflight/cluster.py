@@ -8,6 +8,7 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Mapping
 
+from ..cluster.inputs import CONTROL_PLANE, ETCD, LB, WORKER
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playbook, SetVariable, Shell
 from ..common.reversible import with_rollback
@@ -22,7 +23,6 @@ from ..releases.versions import (
     unsupported_version_step,
 )
 from ..site.etcd_plan import EXTERNAL
-from ..site.inputs import CONTROL_PLANE, ETCD, LB, WORKER
 from ..site.node_actions import JOIN_CONTROL_PLANE, reset_step
 from ..site.plan import EXISTING, NEW
 from .context import Check, PreflightContext

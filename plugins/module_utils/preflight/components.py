@@ -9,12 +9,12 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
+from ..cluster.component_findings import component_findings
+from ..cluster.running_settings import ControlPlaneSettings, RunningSettings
 from ..common.findings import FATAL, WARNING, Finding, warning
 from ..common.next_steps import THEN_RERUN, NextStep, SetVariable
-from ..site.component_findings import component_findings
 from ..site.node_actions import JOIN_CONTROL_PLANE
 from ..site.plan import EXISTING
-from ..site.running_settings import ControlPlaneSettings, RunningSettings
 from .context import Check, PreflightContext
 
 RUNTIME_PATH = re.compile(r"(?:/var)?/run/.*|.*\.sock(?:et)?")

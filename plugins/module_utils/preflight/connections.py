@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from ..cluster.inputs import CONTROL_PLANE, ETCD, LB, HostInputs
 from ..common.findings import Finding, fatal
 from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, SetVariable
 from ..common.text_tables import host_list
 from ..firewall import ports as pt
 from ..firewall.settings import IGNORE
 from ..site.etcd_plan import EXTERNAL
-from ..site.inputs import CONTROL_PLANE, ETCD, LB, HostInputs
 from .context import PreflightContext
 
 # The names `source` and `target`, and the target's `address`, `protocol` and `port`.

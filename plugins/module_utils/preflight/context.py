@@ -10,6 +10,8 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, Callable
 
+from ..cluster.facts import NodeInfo
+from ..cluster.inputs import CONTROL_PLANE, HostInputs, SiteInputs
 from ..common.findings import FATAL, WARNING, Finding
 from ..common.kubelet_settings import merge
 from ..common.next_steps import SetVariable
@@ -17,8 +19,6 @@ from ..errors import InputError
 from ..releases.chosen_versions import chosen_release
 from ..releases.versions import ComponentVersions
 from ..site.etcd_plan import NEW_MEMBER
-from ..site.facts import NodeInfo
-from ..site.inputs import CONTROL_PLANE, HostInputs, SiteInputs
 from ..site.plan import EXISTING, SitePlan
 
 

@@ -8,11 +8,11 @@ from __future__ import annotations
 import ipaddress
 from collections.abc import Iterable, Iterator
 
+from ..cluster.delivered import DeliveredFacts, parse_delivered
+from ..cluster.facts import NodeInfo
+from ..cluster.inputs import LB, HostInputs
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import NextStep, SetVariable, Shell
-from ..site.delivered import DeliveredFacts, parse_delivered
-from ..site.facts import NodeInfo
-from ..site.inputs import LB, HostInputs
 from .context import Check, PreflightContext
 from .software import HOST_PACKAGES, LB_PACKAGES
 

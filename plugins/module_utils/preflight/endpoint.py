@@ -7,15 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ..cluster.endpoint_host import MOVE_ENDPOINT, endpoint_host, resolved_on
+from ..cluster.facts import endpoint_change, endpoint_of
+from ..cluster.inputs import CONTROL_PLANE, LB
 from ..common.addresses import UNRESOLVED
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, NextStep, Playbook, RemoveHost, SetVariable
 from ..common.unchecked import mapping
 from ..common.urls import host_port, with_port
 from ..host.operations import OLD_ENDPOINT
-from ..site.endpoint_host import MOVE_ENDPOINT, endpoint_host, resolved_on
-from ..site.facts import endpoint_change, endpoint_of
-from ..site.inputs import CONTROL_PLANE, LB
 from ..site.node_actions import JOIN_CONTROL_PLANE
 from ..site.plan import NEW
 from .context import Check, PreflightContext

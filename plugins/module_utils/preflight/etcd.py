@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ..cluster.inputs import CONTROL_PLANE, ETCD, WORKER
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import AddHost, NextStep, Playbook, RemoveHost
 from ..common.version import Version, known_version, parse_version
@@ -14,7 +15,6 @@ from ..releases import version_skew as skew
 from ..releases.versions import RELEASES
 from ..site.etcd_actions import GONE, JOIN, LEAVE
 from ..site.etcd_plan import EXTERNAL, NEW_MEMBER
-from ..site.inputs import CONTROL_PLANE, ETCD, WORKER
 from .context import Check, PreflightContext
 
 # etcd's recommended limit for the 99th percentile. A short sample is compared at the 90th, which is less noisy.

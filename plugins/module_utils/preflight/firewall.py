@@ -10,6 +10,8 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
+from ..cluster.facts import NodeInfo
+from ..cluster.inputs import CONTROL_PLANE, ETCD, LB, HostInputs
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, THIS_HOST, Manual, NextStep, Playbook, SetVariable, Shell, join_steps
 from ..firewall import ports as pt
@@ -21,8 +23,6 @@ from ..firewall.settings import CHECK, IGNORE, MANAGE, FirewallSettings
 from ..pod_network import flannel
 from ..pod_network.settings import CILIUM, FLANNEL
 from ..site.etcd_plan import EXTERNAL
-from ..site.facts import NodeInfo
-from ..site.inputs import CONTROL_PLANE, ETCD, LB, HostInputs
 from ..site.plan import NEW
 from .context import Check, PreflightContext
 

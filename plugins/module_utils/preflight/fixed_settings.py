@@ -8,11 +8,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ..cluster.input_differences import ON_CONTROL_PLANES, ON_MACHINES
 from ..common.text_tables import aligned
 from ..pod_network.flannel import DEFAULT_PORT, DEVICES, VXLAN
 from ..pod_network.settings import FLANNEL, parse_pod_network
 from ..site.etcd_plan import EXTERNAL
-from ..site.input_differences import ON_CONTROL_PLANES, ON_MACHINES
 from .context import PreflightContext
 from .families import node_prefixes
 

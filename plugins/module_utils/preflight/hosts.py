@@ -7,13 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ..cluster import host_rules, systems
+from ..cluster.facts import ListeningPort, NodeInfo
+from ..cluster.inputs import CONTROL_PLANE, LB, HostInputs
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, THEN_RERUN, NextStep, SetVariable, Shell, Wait
 from ..host.facts import FAMILIES
-from ..site import host_rules, systems
 from ..site.etcd_plan import EXTERNAL
-from ..site.facts import ListeningPort, NodeInfo
-from ..site.inputs import CONTROL_PLANE, LB, HostInputs
 from .context import Check, PreflightContext
 
 ARCHITECTURES = ("x86_64", "aarch64")

@@ -7,13 +7,13 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from ..cluster.running_settings import RunningSettings
+from ..cluster.stored_settings import stored_etcd
 from ..common.version import Version, image_version, parse_version
 from ..releases.chosen_versions import ETCD, FLANNEL
 from ..releases.versions import FLANNEL_IMAGE
 from ..site.etcd_plan import STACKED
 from ..site.plan import NEW
-from ..site.running_settings import RunningSettings
-from ..site.stored_settings import stored_etcd
 from .context import PreflightContext
 from .etcd import running_members
 

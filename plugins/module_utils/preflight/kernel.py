@@ -8,13 +8,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
+from ..cluster.facts import NodeInfo
+from ..cluster.inputs import HostInputs
+from ..cluster.systems import UBUNTU
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Shell
 from ..firewall import ports
 from ..host.kernel import EXTRA_MODULES, XTABLES
-from ..site.facts import NodeInfo
-from ..site.inputs import HostInputs
-from ..site.systems import UBUNTU
 from .context import Check, PreflightContext
 
 CHECK, SYSTEM_CHECK = "kernel", "SystemVerification"

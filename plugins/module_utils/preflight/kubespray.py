@@ -9,10 +9,10 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ..cluster.setting_values import same_networks
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, NextStep, SetVariable, UnsetVariable
 from ..common.validators import show
-from ..site.setting_values import same_networks
 
 CHECK = "kubespray"
 API_ARGS = "kube_control_plane_api_server_args"

@@ -7,6 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ..cluster.facts import endpoint_change, endpoint_of
+from ..cluster.input_differences import is_local
+from ..cluster.inputs import CONTROL_PLANE, LB, HostInputs, SiteInputs
 from ..common.addresses import is_address, parse_address
 from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, SetVariable, UnsetVariable
@@ -14,9 +17,6 @@ from ..common.reversible import disable_unit, with_rollback
 from ..common.urls import split_endpoint
 from ..load_balancer import local_proxy
 from ..load_balancer.endpoint_record import SWITCHING
-from ..site.facts import endpoint_change, endpoint_of
-from ..site.input_differences import is_local
-from ..site.inputs import CONTROL_PLANE, LB, HostInputs, SiteInputs
 from ..site.node_actions import JOIN_CONTROL_PLANE
 from ..site.plan import EXISTING
 from .context import Check, PreflightContext

@@ -10,6 +10,11 @@ from dataclasses import asdict
 from itertools import combinations
 from typing import Any
 
+from ..cluster.address_candidates import candidates, choose_one
+from ..cluster.endpoint_host import MOVE_ENDPOINT
+from ..cluster.facts import NodeInfo, endpoint_change, endpoint_of
+from ..cluster.inputs import CONTROL_PLANE, LB, RIGHT_ADDRESS, HostInputs
+from ..cluster.node_address import has_moved, joined_addresses, lost_addresses
 from ..common.addresses import LOOPBACKS, Address, Network, is_address, overlap, parse_address, parse_network
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, Shell
@@ -17,11 +22,6 @@ from ..common.reversible import with_rollback
 from ..common.urls import host_port
 from ..load_balancer.endpoint_record import SWITCHING
 from ..load_balancer.vip import interface_for, vrid
-from ..site.address_candidates import candidates, choose_one
-from ..site.endpoint_host import MOVE_ENDPOINT
-from ..site.facts import NodeInfo, endpoint_change, endpoint_of
-from ..site.inputs import CONTROL_PLANE, LB, RIGHT_ADDRESS, HostInputs
-from ..site.node_address import has_moved, joined_addresses, lost_addresses
 from ..site.plan import EXISTING
 from .context import Check, PreflightContext
 from .endpoint import own_endpoint

@@ -13,15 +13,15 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
+from ..cluster.address_candidates import candidates
+from ..cluster.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, WORKER, HostInputs
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import NextStep, Playbook
 from ..common.text_tables import host_list
 from ..firewall.packet_filter import Machines, PacketFilter, parse_filter
 from ..pod_network.settings import FLANNEL
 from ..site import exposure
-from ..site.address_candidates import candidates
 from ..site.etcd_plan import EXTERNAL
-from ..site.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, WORKER, HostInputs
 from ..site.plan import EXISTING
 from .context import PreflightContext
 

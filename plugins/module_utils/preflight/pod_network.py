@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
+from ..cluster.host_rules import RAISE_CPU_LEVEL, cpu_level_problem
 from ..common.addresses import is_inside, parse_network, split
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, NextStep, SetVariable, UnsetVariable, read_step
@@ -16,7 +17,6 @@ from ..pod_network.cilium import added_values, missing_families
 from ..pod_network.objects import pod_networks
 from ..pod_network.settings import CALICO, CILIUM, FLANNEL, MANIFEST, PodNetwork, parse_pod_network
 from ..releases.pod_networks import RELEASES
-from ..site.host_rules import RAISE_CPU_LEVEL, cpu_level_problem
 
 CHECK = "pod-network"
 IMAGES_SHOWN = 4

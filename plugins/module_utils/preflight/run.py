@@ -9,11 +9,11 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from ..cluster.backup_findings import check_destinations
+from ..cluster.facts import NodeInfo, parse_node_info
+from ..cluster.foreign import find_foreign, foreign_api
+from ..cluster.inputs import CONTROL_PLANE, ETCD, GROUPS, SiteInputs, parse_inputs
 from ..common.findings import FATAL, Finding
-from ..site.backup_findings import check_destinations
-from ..site.facts import NodeInfo, parse_node_info
-from ..site.foreign import find_foreign, foreign_api
-from ..site.inputs import CONTROL_PLANE, ETCD, GROUPS, SiteInputs, parse_inputs
 from ..site.plan import NEW, SitePlan, plan_site
 from . import cluster as preflight_cluster
 from . import components as preflight_components

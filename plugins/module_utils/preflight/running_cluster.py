@@ -7,6 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ..cluster import live_inputs
+from ..cluster.identity import check_identity
+from ..cluster.input_differences import is_local
+from ..cluster.inputs import CONTROL_PLANE, HostInputs
+from ..cluster.kubelet_edits import check_edits
+from ..cluster.node_address import check_address, settings_before_move
+from ..cluster.running_settings import ControlPlaneSettings
+from ..cluster.stored_settings import stored_differences
 from ..common.findings import Finding, fatal, warning
 from ..common.host_choice import best_host
 from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, SetVariable, UnsetVariable
@@ -14,16 +22,8 @@ from ..common.unchecked import mapping
 from ..common.urls import split_endpoint
 from ..common.validators import DNS
 from ..common.x509 import same_ca
-from ..site import live_inputs
-from ..site.identity import check_identity
-from ..site.input_differences import is_local
-from ..site.inputs import CONTROL_PLANE, HostInputs
-from ..site.kubelet_edits import check_edits
 from ..site.node_actions import JOIN_CONTROL_PLANE
-from ..site.node_address import check_address, settings_before_move
 from ..site.plan import EXISTING, NEW
-from ..site.running_settings import ControlPlaneSettings
-from ..site.stored_settings import stored_differences
 from .context import Check, PreflightContext
 
 # The kubelet puts the name in a label value, which is limited to 63 characters. Linux allows 64.

@@ -8,6 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from ..cluster.facts import NodeInfo
+from ..cluster.foreign_vip import TAKE_OVER, foreign_balancers
+from ..cluster.inputs import LB, HostInputs
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.next_steps import OR, NextStep, SetVariable
 from ..common.reversible import rename_aside
@@ -15,9 +18,6 @@ from ..host.other_tools import RUNTIME_PACKAGES
 from ..releases.download_list import files_of
 from ..releases.download_sources import PACKAGES
 from ..reset.owned import UNIT_FILES
-from ..site.facts import NodeInfo
-from ..site.foreign_vip import TAKE_OVER, foreign_balancers
-from ..site.inputs import LB, HostInputs
 from ..software.bundle import MACHINES
 from ..software.cleartext import http_hosts
 from .context import Check, PreflightContext

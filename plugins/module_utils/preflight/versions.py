@@ -9,6 +9,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from datetime import date, datetime, timezone
 
+from ..cluster.inputs import CONTROL_PLANE
+from ..cluster.systems import UBUNTU
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.version import Version, known_version, parse_version
@@ -25,9 +27,7 @@ from ..releases.chosen_versions import (
 )
 from ..releases.updates import find_update
 from ..releases.versions import DEFAULT_VERSION, RELEASES, for_new_clusters
-from ..site.inputs import CONTROL_PLANE
 from ..site.plan import NEW
-from ..site.systems import UBUNTU
 from .context import Check, PreflightContext
 
 CHECK = "version"

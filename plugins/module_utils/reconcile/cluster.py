@@ -15,6 +15,9 @@ from ..ca_rotation.record import SERVICE_ACCOUNT
 from ..ca_rotation.slots import ADMIN_CONF, AUTHORITIES
 from ..ca_rotation.steps import RotationHost
 from ..ca_rotation.tokens import key_id
+from ..cluster.input_differences import ENCRYPTION_FLAG
+from ..cluster.running_host import API_CERTIFICATE
+from ..cluster.running_settings import extra_args
 from ..common import paths, pem, yaml_writer
 from ..common.next_steps import Manual, NextStep, Playbook
 from ..common.report_rows import names
@@ -36,9 +39,6 @@ from ..kubeadm.static_pod_host import StaticPodHost
 from ..kubeadm.static_pods import API
 from ..load_balancer.endpoint_change import Endpoint
 from ..pod_network.running import read_networks
-from ..site.input_differences import ENCRYPTION_FLAG
-from ..site.running_host import API_CERTIFICATE
-from ..site.running_settings import extra_args
 from .configuration import Document, RunningControlPlane, running_cluster, running_kubelet, without_custom_settings
 from .host import Write, read_manifests
 

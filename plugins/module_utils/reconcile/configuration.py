@@ -13,6 +13,9 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..cluster.running_settings import ETCD, extra_args, flags_of
+from ..cluster.setting_documents import API, SECTIONS
+from ..cluster.stored_settings import differing_flags, flags_to_store, is_etcd_outdated
 from ..common.flag_values import REPEATED
 from ..common.secret_names import SECRET_FIELDS
 from ..common.unchecked import items, mapping, rows
@@ -22,9 +25,6 @@ from ..host.delivered import RESOLVED_CONF
 from ..host.kubeadm_files import command_line, parse_document
 from ..host.manifest import main_container, read_manifest
 from ..kubeadm.components import FILES_VOLUME, OWNED_VOLUMES
-from ..site.running_settings import ETCD, extra_args, flags_of
-from ..site.setting_documents import API, SECTIONS
-from ..site.stored_settings import differing_flags, flags_to_store, is_etcd_outdated
 
 Document = dict[str, Any]
 KUBEADM_VOLUMES = {*OWNED_VOLUMES, "etc-pki"} - {FILES_VOLUME, "audit-log", "audit-policy", "encryption"}

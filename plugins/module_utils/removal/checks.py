@@ -7,6 +7,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
+from ..cluster import foreign_vip
+from ..cluster.endpoint_host import MOVE_ENDPOINT
+from ..cluster.facts import NodeInfo
+from ..cluster.identity import CHECK, check_identity
+from ..cluster.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, LB, WORKER
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.login_errors import login_step
 from ..common.lost_machine import replace_first
@@ -15,11 +20,6 @@ from ..common.x509 import same_ca
 from ..etcd.membership_plan import MembershipPlan, quorum_summary
 from ..etcd.quorum import quorum, tolerance
 from ..etcd.split_findings import split_findings
-from ..site import foreign_vip
-from ..site.endpoint_host import MOVE_ENDPOINT
-from ..site.facts import NodeInfo
-from ..site.identity import CHECK, check_identity
-from ..site.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, LB, WORKER
 from .machines import ALIVE, DEAD, GONE, POWER_OFF, STAYING, UNCLEAR, HostStatus, MachineToRemove
 from .request import RemovalRequest, etcd_reader, joins_first, plan_etcd_removal, reachable_hosts
 

@@ -8,15 +8,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
+from ..cluster.facts import NodeInfo
+from ..cluster.inputs import CONTROL_PLANE, ETCD, GROUPS, LB, WORKER
+from ..cluster.node_address import has_moved
 from ..common.next_steps import NextStep, Rerun
 from ..etcd.cluster_status import EtcdStatus, peer_url
 from ..etcd.quorum import Cluster, Member
 from ..host.stopped_pods import HOLD
 from ..kube.node_heartbeat import is_served
 from ..site import evidence
-from ..site.facts import NodeInfo
-from ..site.inputs import CONTROL_PLANE, ETCD, GROUPS, LB, WORKER
-from ..site.node_address import has_moved
 
 # LOST: its Node or member exists, but a fresh machine responds at its address. GONE: the cluster does not know it.
 # UNCLEAR: the facts contradict each other, so the machine is not touched.

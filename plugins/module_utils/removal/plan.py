@@ -9,15 +9,15 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..cluster.endpoint_host import endpoint_host, resolved_on
+from ..cluster.facts import NodeInfo, parse_node_info
+from ..cluster.foreign_vip import foreign_balancers
+from ..cluster.inputs import CONTROL_PLANE, LB
 from ..common.findings import FATAL, Finding
 from ..etcd.membership_plan import MembershipPlan
 from ..kube.drain_findings import blocked
 from ..kube.workloads import takes_pods
 from ..site import evidence
-from ..site.endpoint_host import endpoint_host, resolved_on
-from ..site.facts import NodeInfo, parse_node_info
-from ..site.foreign_vip import foreign_balancers
-from ..site.inputs import CONTROL_PLANE, LB
 from .checks import check
 from .machines import (
     ALIVE,

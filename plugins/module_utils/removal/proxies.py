@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
+from ..cluster.facts import NodeInfo
+from ..cluster.inputs import CONTROL_PLANE, LB
 from ..operation.plan import OperationPlan
-from ..site.facts import NodeInfo
-from ..site.inputs import CONTROL_PLANE, LB
-from ..site.proxy_update import plan_proxy_update
+from ..operation.proxy_update import plan_proxy_update
 from .machines import ALIVE, STAYING
 from .request import RemovalRequest, joins_first, reachable_hosts
 from .steps import GROUP, MIDDLE

@@ -8,11 +8,11 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import cached_property
 
+from ..cluster.inputs import CONTROL_PLANE, ETCD, LB
 from ..common.host_choice import best_host
 from ..etcd.cluster_status import peer_url
 from ..etcd.membership_plan import MembershipPlan, plan_steps, refused_plan, removal_steps
 from ..etcd.quorum import Cluster, Member, check_add_learner
-from ..site.inputs import CONTROL_PLANE, ETCD, LB
 from .machines import ALIVE, SERVING, ClusterFacts, HostStatus, MachineToRemove, awaits_replacement, member_of
 
 

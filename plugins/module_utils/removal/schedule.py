@@ -9,10 +9,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..cluster.facts import parse_packet_filter
+from ..cluster.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, LB, WORKER
+from ..cluster.scope import staying_scope
 from ..firewall.packet_filter import parse_filter
-from ..site.facts import parse_packet_filter
-from ..site.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, LB, WORKER
-from ..site.scope import staying_scope
 from .machines import STAYING
 from .plan import RemovalInputs, RemovalPlan
 from .steps import FIRST, GROUP, JOIN_GROUP, LAST, VERIFY_GROUP

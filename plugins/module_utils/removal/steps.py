@@ -9,12 +9,12 @@ from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
+from ..cluster.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, LB, WORKER
+from ..cluster.scope import join_scope
 from ..common import text_tables as report
 from ..common.urls import bracketed
 from ..etcd.membership_plan import MembershipPlan
 from ..etcd.quorum import Cluster, Member, quorum
-from ..site.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, LB, WORKER
-from ..site.scope import join_scope
 from .machines import ALIVE, LOST, SERVING, STAYING, MachineToRemove
 from .request import RemovalRequest, joins_first, reachable_hosts
 

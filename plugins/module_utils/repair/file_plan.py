@@ -20,10 +20,10 @@ from ..host.shared_keys import split_by_majority
 from ..host.unfinished import find_unfinished
 from ..operation import checks
 from ..operation.checks import Snapshot
+from ..operation.maintenance import KUBELET
 from ..operation.order import ROLL_GROUP, RollOptions, roll_order, select
 from ..operation.plan import OperationPlan, PlanTable
 from ..operation.snapshot import CONTROL_PLANE
-from ..site.maintenance import KUBELET
 from ..verify.agreement import loses_encryption_key, marks_of, merge_keys_step
 from ..verify.host_health import parse_health
 from ..verify.repairs import restart_agent

@@ -16,11 +16,11 @@ from ..common.report_rows import Row, counted
 from ..common.text_tables import host_list
 from ..operation import checks
 from ..operation.checks import Snapshot
+from ..operation.maintenance import KUBELET
 from ..operation.order import ROLL_GROUP, RollOptions, roll_order, select
 from ..operation.plan import OperationPlan, PlanTable
 from ..operation.proxy_check import missing_servers
 from ..operation.snapshot import BALANCER, CONTROL_PLANE, ETCD, Machine
-from ..site.maintenance import KUBELET
 from ..verify.checks import HostResults, check_services
 from ..verify.hosts import diagnose_hosts
 from ..verify.local_proxies import check_local_proxies

@@ -7,14 +7,14 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from ..cluster.facts import KubernetesFacts, NodeInfo
+from ..cluster.inputs import CONTROL_PLANE, ETCD, LB, SiteInputs
 from ..common.findings import Finding, fatal, warning
 from ..common.login_errors import login_step
 from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Playbook, Rerun, Shell
 from ..common.report_rows import names
 from . import evidence as ev
 from .evidence import Evidence
-from .facts import KubernetesFacts, NodeInfo
-from .inputs import CONTROL_PLANE, ETCD, LB, SiteInputs
 from .node_actions import check_ca, reset_step
 
 RESTORE = Playbook("restore_etcd", snapshot="PATH")

@@ -10,11 +10,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..cluster.backup_encryption import is_off_cluster
 from ..common.input_types import as_list
 from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.paths import ADMIN_CONF
 from ..common.validators import truth
-from .backup_encryption import is_off_cluster
 from .ssh_login import SshLogin
 
 Variables = Mapping[str, Any]

@@ -14,6 +14,8 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..cluster.running_settings import SettingProblem, extra_args
+from ..cluster.setting_documents import API, MANAGER, SCHEDULER, SECTIONS
 from ..common.findings import FATAL, WARNING
 from ..common.next_steps import OR, NextStep, SetVariable, UnsetVariable
 from ..common.unchecked import items, mapping, rows
@@ -21,8 +23,6 @@ from ..common.yaml_source import load_yaml
 from ..kubeadm import components
 from ..kubeadm.component_files import ROOT, WITH_FILES, directory
 from ..kubeadm.tolerations import FLAGS as TOLERATION_FLAGS
-from .running_settings import SettingProblem, extra_args
-from .setting_documents import API, MANAGER, SCHEDULER, SECTIONS
 
 ARGS = "kube_control_plane_api_server_args"
 CERTIFICATES = (

@@ -11,6 +11,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from ..cluster.facts import KubernetesFacts, NodeInfo
+from ..cluster.inputs import CONTROL_PLANE, ETCD, SiteInputs
 from ..common.findings import Finding, fatal
 from ..host.damage_advice import CHECK, describe, repair_step
 from ..host.damaged_files import CLUSTER_CA, ETCD_CA, SHARED_FILES, SHARED_KEYS
@@ -18,8 +20,6 @@ from ..host.shared_keys import split_by_majority
 from ..kubeadm.resumed_files import lost_keys_step
 from .etcd_plan import has_etcd_ca
 from .evidence import INIT, JOIN, Evidence
-from .facts import KubernetesFacts, NodeInfo
-from .inputs import CONTROL_PLANE, ETCD, SiteInputs
 
 
 def lasting_ca(facts: KubernetesFacts) -> str:

@@ -5,13 +5,13 @@
 
 from __future__ import annotations
 
+from ..cluster.facts import NodeInfo
+from ..cluster.inputs import HostInputs
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, Rerun, SetVariable, Shell
 from ..common.x509 import same_ca
 from ..etcd.cluster_status import EtcdStatus
 from ..etcd.quorum import Member
-from .facts import NodeInfo
-from .inputs import HostInputs
 
 BOOTSTRAP, JOIN, KEEP, LEAVE, GONE, UNREACHABLE = "bootstrap", "join", "keep", "leave", "gone", "unreachable"
 # The two kinds of unfinished first start: bootstrapping a new cluster, and joining an existing one.

@@ -12,6 +12,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
+from ..cluster.facts import NodeInfo
+from ..cluster.inputs import CONTROL_PLANE, ETCD, SiteInputs
 from ..common.findings import Finding, fatal
 from ..common.host_choice import best_host
 from ..common.next_steps import THEN_RERUN, NextStep, Playbook
@@ -31,8 +33,6 @@ from .etcd_actions import (
     member_action,
     removal_action,
 )
-from .facts import NodeInfo
-from .inputs import CONTROL_PLANE, ETCD, SiteInputs
 
 NEW_MEMBER = (BOOTSTRAP, JOIN)
 STACKED, EXTERNAL = "stacked", "external"

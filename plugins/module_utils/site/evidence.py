@@ -9,11 +9,11 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
+from ..cluster.api_responses import ApiAddresses, ApiResponses
+from ..cluster.facts import KubernetesFacts, NodeInfo
+from ..cluster.inputs import CONTROL_PLANE, ETCD, SiteInputs
 from ..common.x509 import same_ca
 from . import etcd_plan
-from .api_responses import ApiAddresses, ApiResponses
-from .facts import KubernetesFacts, NodeInfo
-from .inputs import CONTROL_PLANE, ETCD, SiteInputs
 
 INIT, JOIN = "init", "join"
 

@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from ..cluster.address_candidates import LOCAL_INTERFACE
+from ..cluster.facts import InterfaceAddress, NodeInfo
 from ..common.addresses import parse_address, parse_network
 from ..common.next_steps import OR, Manual, NextStep, Playbook, SetVariable, join_steps
 from ..firewall import ports as pt
 from ..firewall.openings import Target, evaluate
 from ..firewall.settings import AUTO, PUBLIC, FirewallSettings
-from .address_candidates import LOCAL_INTERFACE
-from .facts import InterfaceAddress, NodeInfo
 
 CHECK = "exposure"
 # Python's is_private includes the ranges for documentation, and lacks 100.64.0.0/10, which VPNs use.

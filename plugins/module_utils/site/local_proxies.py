@@ -9,11 +9,11 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ..cluster.facts import NodeInfo
+from ..cluster.inputs import CONTROL_PLANE, SiteInputs
 from ..common import pem
 from ..common.report_rows import names
 from ..common.urls import host_port
-from .facts import NodeInfo
-from .inputs import CONTROL_PLANE, SiteInputs
 
 
 @dataclass(frozen=True)

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from ..cluster.facts import KubernetesFacts, NodeInfo
+from ..cluster.inputs import HostInputs
 from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, Shell
 from ..common.x509 import same_ca
@@ -13,8 +15,6 @@ from ..host.damage_advice import copy_step, describe, rejoins, restore_keys
 from ..host.operations import RESTARTS
 from ..host.stopped_pods import CHECK as STOPPED_PODS
 from . import evidence as ev
-from .facts import KubernetesFacts, NodeInfo
-from .inputs import HostInputs
 
 INIT, JOIN_CONTROL_PLANE, JOIN_WORKER, KEEP = "init", "join_control_plane", "join_worker", "keep"
 

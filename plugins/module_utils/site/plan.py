@@ -9,6 +9,9 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from ..cluster.api_responses import THE_VIP
+from ..cluster.facts import NodeInfo, endpoint_change
+from ..cluster.inputs import CONTROL_PLANE, ETCD, LB, WORKER, HostInputs, SiteInputs
 from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.host_choice import best_host
 from ..common.login_errors import login_step
@@ -21,13 +24,10 @@ from ..load_balancer.endpoint_change import second_endpoint
 from ..load_balancer.vip import vrid
 from . import damage
 from . import evidence as ev
-from .api_responses import THE_VIP
 from .checks import check_facts, check_restore, check_resumed_restore, dead_cluster_step, is_elsewhere
 from .etcd_actions import GONE, LEAVE
 from .etcd_plan import EXTERNAL, SiteEtcdPlan, plan_external_etcd, plan_stacked_etcd, topology_of
 from .evidence import Evidence
-from .facts import NodeInfo, endpoint_change
-from .inputs import CONTROL_PLANE, ETCD, LB, WORKER, HostInputs, SiteInputs
 from .local_proxies import ProxyPlan, plan_proxies
 from .node_actions import (
     INIT,

@@ -5,8 +5,8 @@
 
 from __future__ import annotations
 
-from .facts import NodeInfo
-from .inputs import CONTROL_PLANE, LB, HostInputs
+from ..cluster.facts import NodeInfo
+from ..cluster.inputs import CONTROL_PLANE, LB, HostInputs
 
 # The receipts that the roles write on a prepared host.
 RECEIPTS = ("kube_host",)

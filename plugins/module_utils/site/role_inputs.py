@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ..cluster.scope import BALANCERS, PLANES
 from ..common.urls import split_endpoint
-from .scope import BALANCERS, PLANES
 
 RELEASE_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 # Subsecond health checks need keepalived 2.3.2. Debian has it since 13. Other systems check once a second.

@@ -11,13 +11,13 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
+from ..cluster.facts import KubernetesFacts
 from ..common.next_steps import NextStep, Playbook
 from ..common.version import Version, image_version, known_version
 from ..errors import InputError
 from ..releases.version_skew import upgrade_command
 from ..releases.versions import newest_version
 from .evidence import traces
-from .facts import KubernetesFacts
 
 
 @dataclass(frozen=True)

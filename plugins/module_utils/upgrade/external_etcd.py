@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from ..common.findings import Finding, fatal
 from ..common.next_steps import AddHost, NextStep
 from ..common.version import parse_version
+from ..operation import maintenance as parts
 from ..operation.checks import AGAIN, Snapshot, unreadable_etcd
 from ..operation.duration import Pace
 from ..operation.order import RollOptions
@@ -19,7 +20,6 @@ from ..operation.schedule import Roll, Work
 from ..operation.snapshot import ETCD
 from ..releases import version_skew as skew
 from ..releases.chosen_versions import chosen_release
-from ..site import maintenance as parts
 
 # For the estimate: the restart of one member, until it is healthy again.
 MEMBER_SECONDS = 30

@@ -7,15 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
+from ..cluster import live_inputs
+from ..cluster.node_address import check_address, lost_addresses, settings_before_move
+from ..cluster.running_settings import ControlPlaneSettings, extra_args
+from ..cluster.setting_documents import API
 from ..common.findings import Finding, warning
 from ..common.next_steps import NextStep, SetVariable
 from ..common.version import parse_version
 from ..operation.checks import Snapshot
 from ..operation.snapshot import CONTROL_PLANE
-from ..site import live_inputs
-from ..site.node_address import check_address, lost_addresses, settings_before_move
-from ..site.running_settings import ControlPlaneSettings, extra_args
-from ..site.setting_documents import API
 from . import host_checks, removed_features
 from .cluster import deprecated_findings
 from .facts import parse_upgrade_facts

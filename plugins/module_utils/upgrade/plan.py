@@ -9,11 +9,13 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
+from ..cluster.stored_settings import stored_etcd
 from ..common.findings import Finding
 from ..common.report_rows import counted
 from ..common.unchecked import mapping
 from ..common.version import known_version, parse_version
 from ..errors import InputError
+from ..operation import maintenance as parts
 from ..operation.checks import Snapshot
 from ..operation.duration import Pace
 from ..operation.order import RollOptions
@@ -22,8 +24,6 @@ from ..operation.rolling import OwnPlan, plan_roll
 from ..operation.schedule import Roll, Work
 from ..operation.snapshot import CONTROL_PLANE, ETCD, WORKER
 from ..releases.versions import REGISTRY, images
-from ..site import maintenance as parts
-from ..site.stored_settings import stored_etcd
 from . import kubeadm_checks
 from .checks import UpgradeScope, advice, check
 from .node_checks import check_hosts, check_inventory

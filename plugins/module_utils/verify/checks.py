@@ -14,6 +14,8 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import urlsplit
 
+from ..cluster.facts import parse_kubernetes
+from ..cluster.host_rules import Offset
 from ..common.addresses import LOCAL_HOSTS, UNRESOLVED
 from ..common.light_repair import START, LightRepair
 from ..common.login_errors import login_step
@@ -37,8 +39,6 @@ from ..etcd.diagnosis import ALARM_STEPS, QUOTA_PREFIX
 from ..host.stopped_pods import StoppedPods
 from ..kube import eviction_guard
 from ..site.evidence import traces
-from ..site.facts import parse_kubernetes
-from ..site.host_rules import Offset
 from .host_health import read_log
 from .known_errors import LogSource, repair_for
 from .repairs import repair_node

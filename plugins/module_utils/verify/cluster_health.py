@@ -9,13 +9,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import Any
 
+from ..cluster.running_host import read_stored
 from ..common.report_rows import Row
 from ..common.unchecked import mapping
 from ..errors import ApiError, UnreachableError
 from ..kube.client import REJECTED, KubeApi
 from ..kube.node import Node, is_ready, read_node
 from ..kubeadm.proxy_mode import check_proxy_mode
-from ..site.running_host import read_stored
 from . import control_plane, system_pods
 from .checks import SHORT_PATIENCE_SECONDS, ExpectedCluster
 from .cloud import blocks_dns

@@ -9,8 +9,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..cluster.facts import FileSystem, NodeInfo, parse_disks, parse_node_info
 from ..common import unchecked as read
-from ..site.facts import FileSystem, NodeInfo, parse_disks, parse_node_info
 
 
 @dataclass(frozen=True)

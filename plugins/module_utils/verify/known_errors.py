@@ -15,10 +15,10 @@ import shlex
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 
+from ..cluster.host_rules import RAISE_CPU_LEVEL, SYNCHRONIZE
 from ..common.next_steps import OR, Manual, NextStep, Playbook, SetVariable, Shell
 from ..common.paths import CONTAINERD_ROOT
 from ..host.containerd_runtimes import CONFIG as CONTAINERD_CONFIG
-from ..site.host_rules import RAISE_CPU_LEVEL, SYNCHRONIZE
 from .repairs import AGENTS, STATELESS, free_space, restart_agent, rewrite_manifest, turn_off_swap
 
 ETCD, RUNTIME, KUBELET = ("etcd",), ("containerd",), ("kubelet",)

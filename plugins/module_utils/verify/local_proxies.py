@@ -9,13 +9,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from ..cluster.scope import PLANES
 from ..common.addresses import is_address, parse_address
 from ..common.next_steps import OR, Manual, NextStep, Playbook, Shell
 from ..common.report_rows import Row, names
 from ..common.unchecked import mapping
 from ..common.urls import split_endpoint
 from ..load_balancer.haproxy_servers import RunningServer, parse_running_servers
-from ..site.scope import PLANES
 from .causes import NO_API_SERVER, ONLY_OUTSIDE, suspect
 from .checks import RUNNING, HostResults, service_row
 from .known_errors import LogSource

@@ -10,13 +10,13 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
+from ..cluster import host_rules
+from ..cluster.facts import FileSystem
 from ..common.kubelet_values import hard_thresholds
 from ..common.light_repair import DELETE_LOGS, ENABLE_SYSCTL, RELEASE_ADDRESSES, LightRepair
 from ..common.next_steps import OR, Manual, NextStep, Playbook, Shell
 from ..common.report_rows import Row, counted
 from ..host.old_logs import LOGS
-from ..site import host_rules
-from ..site.facts import FileSystem
 from .causes import hint, suspect
 from .host_health import HostHealth
 from .repairs import KEEP_DATA, free_space, repair_node, turn_off_swap

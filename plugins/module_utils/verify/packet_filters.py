@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
 
+from ..cluster.facts import PacketFilterFacts, parse_packet_filter
 from ..common.addresses import split
 from ..common.next_steps import NextStep, Playbook
 from ..common.report_rows import Row, names
 from ..common.unchecked import mapping
 from ..firewall.packet_filter import parse_filter
-from ..site.facts import PacketFilterFacts, parse_packet_filter
 from .checks import HostResults
 
 CHECK = "packet filter"

@@ -12,8 +12,8 @@ from typing import Any
 from ansible.plugins.action.normal import ActionModule as NormalAction
 from ansible.plugins.loader import connection_loader, test_loader
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import every_machine
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.login_errors import NOT_ROOT
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import every_machine
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.down_hosts import (
     SshRecord,
     connecting,

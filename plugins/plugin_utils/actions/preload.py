@@ -20,6 +20,7 @@ from ansible.plugins.loader import lookup_loader
 from ansible_collections.quorum.kubeadm.plugins.module_utils.fast_imports import GC_ALLOCATIONS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.file_digest import host_code_digest
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.module_table import PLUGINS
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import step_modules
 
 # Several tasks of a run need these or their imports. What only one task needs costs the same in its worker.
 FREQUENT = (
@@ -31,9 +32,9 @@ FREQUENT = (
     "plugin_utils.actions.in_process",
     "plugin_utils.actions.plan_action",
     "plugin_utils.actions.receipts",
-    "plugin_utils.steps.api_route",
-    "plugin_utils.steps.cluster_layout",
-    "plugin_utils.steps.playbook_options",
+    "plugin_utils.steps.common.api_route",
+    "plugin_utils.steps.common.cluster_layout",
+    "plugin_utils.steps.common.playbook_options",
 )
 LOOKUPS = (
     "ansible.builtin.file",
@@ -55,6 +56,7 @@ def preload() -> None:
     # This parses and caches the specifications of all roles and playbooks.
     import_module(f"{PLUGINS}.plugin_utils.site.role_arguments").known_names()
     host_code_digest()
+    step_modules()
     # All of this stays in use, so no garbage collection needs to walk through it. At the exit, none is needed at all.
     gc.freeze()
     atexit.register(gc.freeze)

@@ -1,10 +1,11 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Steps: controller-only tasks that quorum.kubeadm.step loads from plugin_utils/steps/NAME.py."""
+"""Steps: controller-only tasks that quorum.kubeadm.step loads from plugin_utils/steps/TOPIC/NAME.py."""
 
 from __future__ import annotations
 
+from functools import cache
 from importlib import import_module
 from pathlib import Path
 from typing import Any
@@ -38,17 +39,24 @@ class StepAction(OldNamesAction):
         return validated, validated.validated_parameters
 
 
+@cache
+def step_modules() -> dict[str, str]:
+    """The Python module of each step. A task names only the file, so no two topics may have the same file name."""
+    files = (path.relative_to(DIRECTORY).with_suffix("") for path in DIRECTORY.rglob("*.py"))
+    return {file.name: ".".join([PACKAGE, *file.parts]) for file in files}
+
+
 def step_names() -> list[str]:
-    return sorted(path.stem for path in DIRECTORY.glob("*.py"))
+    return sorted(step_modules())
 
 
 def step_class(name: str) -> type[StepAction]:
-    if not (name.isidentifier() and (DIRECTORY / f"{name}.py").is_file()):
+    if name not in step_modules():
         raise InputError(
             "There is no such step",
             where="quorum.kubeadm.step",
             found=f"name: {name}",
-            next_step="Set `name` to the name of a file in plugins/plugin_utils/steps, without .py",
+            next_step="Set `name` to the name of a file below plugins/plugin_utils/steps, without .py",
         )
-    step: type[StepAction] = import_module(f"{PACKAGE}.{name}").Step
+    step: type[StepAction] = import_module(step_modules()[name]).Step
     return step

@@ -9,6 +9,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import NodeInfo, parse_node_info
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.live_inputs import ENCRYPT
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.node_address import settings_before_move
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.secret_flags import shown_value
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.unchecked import mapping
@@ -18,9 +21,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.difference im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.nodes import desired_kubelet, node_drift
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubeadm_files import COMPONENTS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.machines import merge_etcd_status
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import NodeInfo, parse_node_info
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs import ENCRYPT
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_address import settings_before_move
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated

@@ -10,6 +10,7 @@ from typing import Any
 
 import yaml
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import PLANES, WORKERS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import (
     Network,
     is_address,
@@ -24,7 +25,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
     SetVariable,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import PLANES, WORKERS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init import networks
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.machines import (
     InspectedMachine,

@@ -13,6 +13,17 @@ from functools import cached_property
 from itertools import count
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import NodeInfo, parse_node_info
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.foreign import PAGE, ForeignHost, find_foreign
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.group_names import misnamed_groups
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs import CONTROL_PLANE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import (
+    BALANCERS,
+    ETCD,
+    MONITORS,
+    PLANES,
+    WORKERS,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import validators as read
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import is_address
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal
@@ -27,17 +38,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.hosts import KUBEADM_CPUS, KUBEADM_MEMORY_MIB
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.running_cluster import LONGEST_NAME
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import NodeInfo, parse_node_info
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.foreign import PAGE, ForeignHost, find_foreign
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.group_names import misnamed_groups
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import CONTROL_PLANE
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import (
-    BALANCERS,
-    ETCD,
-    MONITORS,
-    PLANES,
-    WORKERS,
-)
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.login import Login
 
 GROUPS = (PLANES, WORKERS, BALANCERS, ETCD, MONITORS)

@@ -10,6 +10,11 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.address_candidates import (
+    Candidate,
+    candidates,
+    without_duplicates,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import (
     Address,
     Network,
@@ -21,11 +26,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.connections import Probe
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.address_candidates import (
-    Candidate,
-    candidates,
-    without_duplicates,
-)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.exposure import is_public
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.machines import InspectedMachine
 

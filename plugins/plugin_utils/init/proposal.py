@@ -14,6 +14,8 @@ from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.address_candidates import Candidate
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import BALANCERS, MONITORS, PLANES, WORKERS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import validators as read
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import (
     LOOPBACKS,
@@ -28,11 +30,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import host_list
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import AUTO
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.address_candidates import Candidate
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.component_checks import ANONYMOUS_PATHS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.exposure import is_public
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import COLOCATED_API_PORT
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS, MONITORS, PLANES, WORKERS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init import networks
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.given import parse_vip
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.login import SYSTEM_PYTHON

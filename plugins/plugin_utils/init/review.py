@@ -11,6 +11,8 @@ from typing import Any
 
 from ansible.module_utils.common.yaml import yaml_load
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs import CLUSTER, GROUP_NAMES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.limits import RULES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import SetVariable, alternatives_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.causes import (
@@ -19,8 +21,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.causes im
     rule_variable,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.run import find
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import CLUSTER, GROUP_NAMES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.limits import RULES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal import Proposal, open_firewalls
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.corrections import with_correction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.plan_hosts import read_host

@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.systems import UBUNTU_22_04, base_release
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.systems import UBUNTU_22_04, base_release
 
 VARIABLE = "kube_monitor_gossip_tls"
 # The Alertmanager of this release does not start with --cluster.tls-config.

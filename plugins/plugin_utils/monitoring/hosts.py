@@ -8,8 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring import jobs
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 
 

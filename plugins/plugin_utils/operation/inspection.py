@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime, timezone
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import first
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import split_endpoint
@@ -27,7 +28,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot 
     Taint,
     WorkloadStatus,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain

@@ -11,14 +11,14 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
+from ...module_utils.cluster.facts import NodeInfo, parse_node_info
+from ...module_utils.cluster.scope import ETCD, PLANES
 from ...module_utils.common.findings import FATAL, WARNING, Finding
 from ...module_utils.common.unchecked import mapping
 from ...module_utils.common.x509 import same_ca
 from ...module_utils.host.damaged_files import CERTIFICATES, SHARED_FILES
 from ...module_utils.host.key_report import KEY
 from ...module_utils.site.evidence import INIT, JOIN, majority_ca
-from ...module_utils.site.facts import NodeInfo, parse_node_info
-from ...module_utils.site.scope import ETCD, PLANES
 from ...module_utils.verify.agreement import check_agreement
 from ...module_utils.verify.damaged_files import check_files
 from ...module_utils.verify.host_health import HostHealth

@@ -12,7 +12,7 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS, every_machine
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import MONITORS, every_machine
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import all_options, known_names

@@ -20,10 +20,10 @@ from typing import Any
 from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import BALANCERS, ETCD, PLANES, WORKERS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list, as_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import BALANCERS, ETCD, PLANES, WORKERS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_arguments

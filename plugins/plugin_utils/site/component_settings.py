@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import asdict
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import SettingProblem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.flag_values import SettingError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.unchecked import mapping
@@ -16,7 +17,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_f
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.patches import files_in
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import find_document
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import component_checks
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import SettingProblem
 
 ETCD_VARIABLES = ("kube_control_plane_etcd_args", "etcd_extra_env")
 # The key of the options for node_info. They contain hashes of secrets, and must not reach a result.

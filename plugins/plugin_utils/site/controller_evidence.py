@@ -9,12 +9,12 @@ import os
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.api_responses import ApiAddresses
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import API_PORT, address_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_host import read_stored
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.api_responses import ApiAddresses
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import API_PORT, address_of
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_host import read_stored
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import (
     desired_settings,
     run_kubeconfig,

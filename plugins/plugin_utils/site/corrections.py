@@ -13,10 +13,10 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs import CLUSTER, HOST
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import validators as read
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, SetVariable
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import CLUSTER, HOST
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_arguments
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.spellings import converters
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.value_checks import COMMENT

@@ -10,13 +10,13 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import ETCD, PLANES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.setting_documents import without_secrets
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import host_port
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.validators import truth as read_truth
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import ETCD, PLANES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.setting_documents import without_secrets
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import component_settings
 

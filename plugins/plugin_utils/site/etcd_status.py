@@ -1,16 +1,14 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The state of etcd as read for this run's plan, and whether etcd can be upgraded."""
+"""The state of etcd as read for this run's plan."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep
-from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import scope
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster import scope
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS, VERIFY_FACTS
 
 
@@ -30,16 +28,3 @@ def etcd_from_plan(
         if etcd.get("etcd"):
             return dict(etcd)
     return {}
-
-
-def etcd_upgrade_refusal(etcd: Mapping[str, Any], kube_version: str) -> str:
-    """Why etcd cannot be upgraded to the version for this Kubernetes. Empty if it can. etcd: as in etcd_info."""
-    from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.external_etcd import version_refusal  # noqa: PLC0415 - every verify imports this file
-
-    target = component(kube_version, "etcd")
-    for member in etcd["members"]:
-        if not member["healthy"]:
-            return NextStep(f"{member['name'] or member['id']} is not healthy: repair it, ", THEN_RERUN)
-        if refusal := version_refusal(str(member["version"]), target):
-            return f"{member['name']}: {refusal[0]}; {refusal[1].lower()}"
-    return ""

@@ -19,6 +19,11 @@ from yaml import YAMLError
 from ansible_collections.quorum.kubeadm.plugins.filter.monitoring import alertmanager_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.config import BackupConfig, parse_config
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.ineffective import ineffective_settings
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster import backup_encryption, backup_findings
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import parse_node_info
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.foreign import check_reset, find_foreign
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs import GROUP_NAMES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import MONITORS, PLANES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal, warning
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_dict, as_list, as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import OPTIONS as KUBELET_OPTIONS
@@ -28,12 +33,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import kubelet
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.etcd_changes import check_etcd_changes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.machines import merge_etcd_status
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import backup_encryption, backup_findings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.etcd_actions import JOIN, KEEP
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.etcd_plan import STACKED
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.foreign import check_reset, find_foreign
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import GROUP_NAMES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.node_actions import JOIN_CONTROL_PLANE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.plan import NEW
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule import (
@@ -41,7 +42,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule impor
     SiteRequest,
     stage_hosts,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import MONITORS, PLANES
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import MONITORING_FACTS, PREFLIGHT_FACTS

@@ -13,6 +13,8 @@ from typing import Any
 from ansible import context
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.group_names import OWN
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import validators as read
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import is_address
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, Finding, fatal
@@ -22,8 +24,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
     alternatives_of,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import causes
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.group_names import OWN
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.variable_places import VariablePlaces
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_arguments

@@ -13,12 +13,12 @@ from typing import Any
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from ...module_utils.certificates.own_ca_variables import VARIABLES
+from ...module_utils.cluster.facts import NodeInfo
+from ...module_utils.cluster.inputs import CONTROL_PLANE, ETCD, WORKER, SiteInputs
 from ...module_utils.common.findings import Finding, fatal, warning
 from ...module_utils.common.next_steps import OR, NextStep, Playbook
 from ...module_utils.errors import InputError
 from ...module_utils.site.etcd_plan import EXTERNAL
-from ...module_utils.site.facts import NodeInfo
-from ...module_utils.site.inputs import CONTROL_PLANE, ETCD, WORKER, SiteInputs
 from ...module_utils.site.node_actions import reset_step
 from ...module_utils.site.plan import NEW, SitePlan
 from ..certificates import own_ca

@@ -13,15 +13,15 @@ from typing import Any
 from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.own_ca_variables import NAMES as CA_VARIABLES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.backup_encryption import wanted_by_site
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs import LB
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import NAMES as FIREWALL_VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.user_files import parse_user_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.vip import interface_for
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import capacity, kubespray
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.backup_encryption import wanted_by_site
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import LB
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import (

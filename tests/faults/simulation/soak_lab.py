@@ -16,12 +16,12 @@ from typing import Any
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import KUBELET_CONF
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Wait, read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import STATIC_PODS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import OPERATIONS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.leftovers import RELOAD_HAPROXY
 from lab import faults, inventory, nodes, sshkey
 from lab.podman import containers, inside

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster import live_inputs
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import parse_settings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import read_networks
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import live_inputs
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import parse_settings
 from tests.model import objects
 from tests.model.drivers import site
 from tests.model.drivers.maintenance import Maintenance

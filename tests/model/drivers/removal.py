@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import removal_scope
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.membership_plan import LeaveRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.membership_run import plan_from_sample, refused_error
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import removal_scope
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from tests.model import kubeconfig, modules
 from tests.model.drivers import service, site

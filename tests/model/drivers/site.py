@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CA_CHAIN, FORMER_CAS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import join_scope
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.config import new_configuration
@@ -26,7 +27,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.member_flag
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule import SiteRequest, SiteSchedule
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.scope import join_scope
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import desired_settings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.later_stages import StageContext, etcd_members

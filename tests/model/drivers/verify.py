@@ -26,7 +26,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.nodes import check_nodes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_status import NO_NETWORK
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates.parse import CertificateParser
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_report import (
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.health.verify_report import (
     check_cluster,
     with_local_proxies,
 )

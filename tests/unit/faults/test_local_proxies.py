@@ -12,7 +12,7 @@ from unittest.mock import Mock
 import pytest
 import yaml
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.proxy_update import missed_proxies
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.proxy_update import missed_proxies
 from tests.e2e.support import Run
 from tests.faults.networking import local_proxies, local_proxies_move, proxy_lab
 from tests.faults.support import logged_campaign, numbered_steps

@@ -106,7 +106,7 @@ def write_collection(folder: Path, checkout: Path = ROOT) -> None:
     for name in {path.stem for path in (checkout / "plugins" / "modules").glob("*.py")} - {"step"}:
         (plugins / "action" / f"{name}.py").write_text(DOUBLE)
         (plugins / "modules" / f"{name}.py").touch()
-    for step in (plugins / "plugin_utils" / "steps").glob("*.py"):
+    for step in (plugins / "plugin_utils" / "steps").rglob("*.py"):
         if "SIDE_EFFECTS = True" in step.read_text():
             step.write_text(f"{DOUBLE}\n\nStep = ActionModule\n")
 

@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 from ansible.parsing.vault import VaultLib, VaultSecret
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import ETCD, extra_args
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.setting_documents import API
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import directory
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.tolerations import FLAGS
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import ETCD, extra_args
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.setting_documents import API
 from tests.unit.plays.rehearsal import Rehearsal
 from tests.unit.plays.test_site_plays import assert_only_this_host_asks_the_api, new_ca, simulated
 from tests.unit.preflight_world import PLANES, WORKERS

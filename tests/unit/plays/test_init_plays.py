@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init_login import login_result
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init.init_login import login_result
 from tests.unit.init_machines import machine, read_inventory
 from tests.unit.plays.rehearsal import Rehearsal
 from tests.unit.preflight_world import World

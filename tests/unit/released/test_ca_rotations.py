@@ -17,7 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.action import ca_rotation_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import leak
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
 from ansible_collections.quorum.kubeadm.plugins.module_utils.interrupted.static_pods import restore_files
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import ca_rotation_keys
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.security import ca_rotation_keys
 from tests.unit import rotation_world
 from tests.unit.plugins.module_utils.ca_rotation.test_ca_rotation_emergencies import assert_finished
 from tests.unit.released.samples import load

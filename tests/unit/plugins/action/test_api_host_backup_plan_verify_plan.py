@@ -15,9 +15,9 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
     SITE_PLAN,
     VERIFY_FACTS,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.api_host import choose_api_host
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.backup_plan import backup_hosts
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_plan import etcd_host, running_version
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.common.api_host import choose_api_host
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.health.verify_plan import etcd_host, running_version
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.recovery.backup_plan import backup_hosts
 
 MEMBER = {"node": {"kubernetes": {"admin_conf": True, "kubelet_version": "1.36.3"}}}
 FRESH = {"node": {"kubernetes": {"admin_conf": False}}}

@@ -19,8 +19,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.certif
     CertificateStatus,
     parse_certificate,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import certificate_report as subject
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import verify_report
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.health import verify_report
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.security import certificate_report as subject
 from tests.unit.healthy_certificates import NOW, at, changed, cluster, host
 from tests.unit.plugins.action.test_verify_report import args as verify_args
 from tests.unit.plugins.action.test_verify_report import registered as verify_registered

@@ -12,17 +12,17 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.manifest import BackupManifest, ManifestFile
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import given_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import given_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_version import (
     ClusterVersion,
     from_control_planes,
     missing_target,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import served_version
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import cluster_version
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.common import cluster_version
 
 STEM = "etcd-kubernetes-r7-20260131T060000Z"
 DOWN = {"unreachable": True}

@@ -18,6 +18,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.operation import ro
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import step_modules
 from tests.unit.power_world import machine_state
 from tests.unit.upgrade_world import NEW, PLANES, balancer_result, cluster_result, images
 
@@ -95,7 +96,7 @@ class Cluster:
 
     def plan(self, playbook: str, **options: Any) -> OperationPlan:
         name, arguments = STEPS[playbook]
-        module = importlib.import_module(f"ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.{name}")
+        module = importlib.import_module(step_modules()[name])
         step = object.__new__(module.Step)
         step._loader = DataLoader()
         step.option = lambda option, _task_vars: options.get(option)

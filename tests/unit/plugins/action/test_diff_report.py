@@ -13,7 +13,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.pasteable import RunContext
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import diff_report
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.health import diff_report
 from tests.unit import running_cluster
 from tests.unit.drift_world import Node
 from tests.unit.preflight_world import ADDRESSES, BALANCERS, PLANES, WORKERS, existing

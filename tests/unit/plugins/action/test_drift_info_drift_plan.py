@@ -15,14 +15,14 @@ from unittest.mock import MagicMock
 import pytest
 import yaml
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import NodeInfo, parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.difference import EDITED, PENDING, UNLISTED
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.manifests import compare_manifests
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.nodes import NodeDrift, desired_kubelet, node_drift
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_manifest import with_guard, with_uid
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ROOT
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import NodeInfo, parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.pasteable import RunContext
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import drift_plan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site import drift_plan
 from tests.unit import running_cluster
 from tests.unit.drift_world import API, FLAGS, KUBELET, Node
 

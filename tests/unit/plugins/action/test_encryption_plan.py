@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import encryption_plan as subject
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.security import encryption_plan as subject
 
 HOSTS = ["cp1", "cp2"]
 

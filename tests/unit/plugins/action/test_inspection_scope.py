@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import read_snapshot
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.inspection_scope import (
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.rolling.inspection_scope import (
     drainable,
     etcd_host,
     has_pool_options,

@@ -15,9 +15,9 @@ import pytest
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.action import kubeconfig
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load, parse
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import kubeconfig_failover
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.admin_kubeconfig import check_destination
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.client_servers import ClientServers, entry

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.migration_check import (
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.network.migration_check import (
     checked_client_wait,
     require_connectivity,
 )

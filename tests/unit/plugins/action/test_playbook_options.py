@@ -15,7 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.extra_variables import ExtraVariables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.given_options import GivenOptions, check_values
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_values import OptionVariables
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import playbook_options as action
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.common import playbook_options as action
 
 
 def check(playbook: str, **values: Any) -> None:

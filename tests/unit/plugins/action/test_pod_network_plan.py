@@ -9,7 +9,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import failure_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.pod_network_plan import (
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.network.pod_network_plan import (
     SPEC,
     cpu_findings,
     migration_plan,

@@ -9,7 +9,7 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_facts import RecoverRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.recover_plan import plan_recovery
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.recover_plan import etcd_hosts, plan_text
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.recovery.recover_plan import etcd_hosts, plan_text
 
 NOW = 1_795_000_000.0
 DATA = {"data": True, "runs": True, "phase": "none", "cluster_id": "c", "last_term": 2, "last_index": 9, "written": NOW}

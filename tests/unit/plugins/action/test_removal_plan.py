@@ -10,7 +10,7 @@ from typing import Any, ClassVar
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import removal_plan as subject
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.removal import removal_plan as subject
 from tests.unit.plan_play import play_plan
 from tests.unit.removal_world import VIP, Removal
 

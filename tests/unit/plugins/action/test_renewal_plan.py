@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.renewal_plan import plan_renewal
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.renewal_plan import (
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.security.renewal_plan import (
     host_renewal,
     operation_plan,
 )

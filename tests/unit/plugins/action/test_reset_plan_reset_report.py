@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.reset_plan import Step as ResetPlan
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.reset_report import Step as ResetReport
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.removal.reset_plan import Step as ResetPlan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.removal.reset_report import Step as ResetReport
 
 PLAN = {"names": "w1", "confirm": "prod", "cluster": "prod", "hosts": ["cp1", "w1"]}
 BLANK, STAYED = {"steps": [], "leftovers": []}, {"steps": ["a"], "leftovers": ["mount: /x"], "failed": True}

@@ -18,7 +18,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore import clus
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.data_dir_plan import initial_cluster
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.keys import HostKeys
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.pki_archive import ETCD_CA
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.restore_cluster_plan import plan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.recovery.restore_cluster_plan import plan
 from tests.unit.released_backup import PKI, RETIRED, ROTATED, SECRETS, without, write_archive, write_snapshot
 
 ADDRESSES = {"cp1": "192.0.2.11", "cp2": "192.0.2.12", "etcd1": "192.0.2.61", "etcd2": "192.0.2.62"}

@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.data_dir_plan import initial_cluster
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.restore_plan import Step
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.recovery.restore_plan import Step
 from tests.unit.plugins.action.test_restore_plan import DATA, GIVEN, SNAPSHOT, seen
 from tests.unit.released_backup import BACKUP, REVISION, write_snapshot
 

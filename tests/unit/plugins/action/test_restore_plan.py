@@ -10,7 +10,7 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import client_url, peer_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_facts import RestoreRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_plan import plan_restore
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.restore_plan import plan_text, restore_hosts
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.recovery.restore_plan import plan_text, restore_hosts
 
 NOW = 1_795_000_000.0
 PATH = "/var/backups/etcd/one.db"

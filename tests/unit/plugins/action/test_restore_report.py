@@ -12,7 +12,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
     ETCD_MAINTENANCE,
     RESTORE_ETCD,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.restore_report import report_lines
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.recovery.restore_report import report_lines
 
 CLUSTER = {"nodes": [{"name": "cp1", "ready": True}, {"name": "old", "ready": False}], "silent_nodes": ["old"]}
 PLAN = {

@@ -11,8 +11,8 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.kubeadm_checks import pending_addons
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.roll_scope import roll_scope
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.upgrade_record import final_facts
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.legacy.roll_scope import roll_scope
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.upgrade.upgrade_record import final_facts
 from tests.unit.upgrade_world import NEW, OLD
 
 NODES = ["cp1", "cp2", "w1"]

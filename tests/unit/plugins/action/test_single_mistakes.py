@@ -25,7 +25,7 @@ from ansible_collections.quorum.kubeadm.plugins.action.step import ActionModule
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.variable_places import VariablePlaces
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_arguments
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import cluster_layout
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.common import cluster_layout
 from tests.consistency.repo import ROOT, defaults, load
 from tests.unit.preflight_world import ADDRESSES, blank_node
 

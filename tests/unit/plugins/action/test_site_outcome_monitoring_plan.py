@@ -7,9 +7,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import make_layout
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import monitoring_plan, site_outcome
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.monitoring import monitoring_plan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site import site_outcome
 
 GROUPS = {"kube_control_plane": ["cp1", "cp2"], "kube_node": ["w1", "w2", "w3"], "kube_monitor": ["m1", "m2"]}
 NAMES = [name for names in GROUPS.values() for name in names]

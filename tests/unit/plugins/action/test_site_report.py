@@ -12,16 +12,16 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.closing_message import (
     Access,
     full_message,
     short_message,
     suggestions,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.ssh_login import SshLogin
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import kubeconfig_failover, run_kubeconfig
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_report import other_contexts, saved_path
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site.site_report import other_contexts, saved_path
 from tests.unit.plan_play import play_plan
 from tests.unit.plugins.action.test_kubeconfig_contexts import ADMIN, Controller, servers
 

@@ -105,3 +105,7 @@ def test_every_released_name_without_a_module_reaches_its_step(tmp_path: Path) -
 @pytest.mark.parametrize("name", STEPS)
 def test_every_file_defines_a_step(name: str) -> None:
     assert issubclass(step_class(name), StepAction)
+
+
+def test_no_two_topics_have_a_step_of_the_same_name() -> None:
+    assert len(set(STEPS)) == len(STEPS)

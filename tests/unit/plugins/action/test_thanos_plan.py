@@ -20,7 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.monitoring.thanos_s
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset import services
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import MONITORING_FACTS, THANOS_FACTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.later_stages import StageContext, check_stages
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.thanos_plan import setup
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.monitoring.thanos_plan import setup
 from tests.consistency.repo import ROOT, load
 
 SECRET = "do-not-print-this"

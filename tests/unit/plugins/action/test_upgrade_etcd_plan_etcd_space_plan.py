@@ -13,8 +13,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.login_errors
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.old_names import add_old_results
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.etcd_space_plan import member_with_quorum
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.upgrade_etcd_plan import plan_etcd_upgrade
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.legacy.upgrade_etcd_plan import plan_etcd_upgrade
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.recovery.etcd_space_plan import member_with_quorum
 
 VERSION = "1.36.3"
 TARGET = component(VERSION, "etcd")

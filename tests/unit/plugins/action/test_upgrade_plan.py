@@ -14,7 +14,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.node_checks import check_hosts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import KubernetesUpgrade
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import Inspection
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import upgrade_plan as subject
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.legacy import upgrade_plan as subject
 from tests.unit.plan_play import play_plan
 from tests.unit.upgrade_world import NEW, OLD, PLANES, balancer_result, cluster_result, etcd_result, host_results
 

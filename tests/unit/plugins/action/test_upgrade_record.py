@@ -15,7 +15,7 @@ import pytest
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.action import ActionBase
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import upgrade_record as subject
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.upgrade import upgrade_record as subject
 
 PLAN = {"running": ["1.35.4"], "target": "1.36.3", "finishing": [], "control_planes": ["cp1", "cp2"], "workers": ["w1"]}
 

@@ -13,8 +13,8 @@ from unittest.mock import MagicMock
 import pytest
 from ansible.errors import AnsibleActionFail
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import verify_report as subject
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_plan import diagnosis_depth
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.health import verify_report as subject
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.health.verify_plan import diagnosis_depth
 from tests.unit.plugins.module_utils.verify.test_verify_hosts import HEALTHY
 
 ACTIVE = {"active": "active"}

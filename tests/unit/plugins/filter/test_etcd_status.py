@@ -6,10 +6,10 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.filter.deprecated import etcd_upgrade_refusal
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import PREFLIGHT_FACTS, VERIFY_FACTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.etcd_status import (
     etcd_from_plan,
-    etcd_upgrade_refusal,
 )
 
 TOLD = {"etcd": {"voters": 3}}

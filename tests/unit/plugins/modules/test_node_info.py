@@ -13,8 +13,8 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import network_probes, receipts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.node_facts import host_queries
 from ansible_collections.quorum.kubeadm.plugins.module_utils.node_facts.collect import collect
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import host_queries
 from ansible_collections.quorum.kubeadm.plugins.modules import node_info as subject
 from tests.unit.plugins.modules.support import run_module
 

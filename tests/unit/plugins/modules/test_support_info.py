@@ -18,7 +18,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.support.cluster_fil
 from ansible_collections.quorum.kubeadm.plugins.module_utils.support.contents import CUT, BundlePart, TimeSpan, fit
 from ansible_collections.quorum.kubeadm.plugins.module_utils.support.host_files import collect_host, lines_within
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.collection_version import collection_version
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.support_plan import make_request
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.support.support_plan import make_request
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.support.archive import (
     assemble,
     inventory_secrets,

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs import GROUP_NAMES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import Row
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import GROUP_NAMES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import ReadyzResponse, check_api_servers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.closing import (
     ClosingRun,

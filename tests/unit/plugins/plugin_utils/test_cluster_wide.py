@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.live_inputs import INPUTS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs import INPUTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.cluster_wide import check_cluster_wide, cluster_wide
 
 GROUPS = {"kube_control_plane": ["cp1", "cp2"], "kube_node": ["w1", "w2"], "kube_lb": ["lb1"], "etcd": ["e1"]}

@@ -9,8 +9,8 @@ from typing import Any
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs import SITE, find_differences
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import parse_settings
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.live_inputs import SITE, find_differences
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import parse_settings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import desired_settings as subject
 from tests.unit.preflight_world import CLUSTER
 from tests.unit.running_cluster import desired, running

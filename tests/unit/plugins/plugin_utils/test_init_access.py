@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 from ansible.parsing.vault import EncryptedString
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.group_names import no_hosts_error
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.group_names import no_hosts_error
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init import given
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.known_hosts import (
     KeyProbe,
@@ -21,8 +21,8 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.known_hosts im
     probe_host_key,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.login import SCRIPT, failure_finding, parse_login
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init_login import login_result, ssh_arguments
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init_plan import next_command
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init.init_login import login_result, ssh_arguments
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init.init_plan import next_command
 from tests.unit.init_machines import machine
 
 LINE = "[192.0.2.21]:2222 ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB"

@@ -14,7 +14,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Input
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init import extension, networks, review, text
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.machines import groups_meant
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal import propose
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init_request import require_distinct
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init.init_request import require_distinct
 from tests.unit.init_machines import machine
 from tests.unit.plugins.plugin_utils.test_init_proposal import addresses, three
 

@@ -30,7 +30,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.later_stages i
     check_stages,
     left_by_plan,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.stage_check import rule_files
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.common.stage_check import rule_files
 from tests.monitoring.rules import CUSTOM_RULES
 from tests.unit.plugins.module_utils.fake_host import FakeHost
 

@@ -13,7 +13,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_plan import with_own_ca_findings
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site.site_plan import with_own_ca_findings
 from tests.company_ca import CA_EXTENSIONS, Company, Issued, issued
 from tests.unit.preflight_world import World, blank, existing, external
 

@@ -22,13 +22,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan impo
 from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.restore_plan import RestorePlan
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.keys import check_keys
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action import with_credentials
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import (
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.power import reboot_plan, shutdown_plan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site.site_plan import needing_sound_keys
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.upgrade import (
     external_etcd_plan,
     node_operation_plan,
-    reboot_plan,
-    shutdown_plan,
 )
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site_plan import needing_sound_keys
 from tests.unit.fake_renewal_host import NOW, STACKED, FakeRenewalHost
 from tests.unit.plugins.module_utils.fake_host import FakeHost
 from tests.unit.preflight_world import FOREIGN_CA, PLANES, World, existing

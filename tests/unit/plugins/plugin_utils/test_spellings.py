@@ -9,13 +9,13 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import given_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import RELEASES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import given_version
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_arguments
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.cluster_wide import comparable
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.node_settings import node_settings
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.spellings import respelled
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.cluster_layout import clarified_inputs
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.common.cluster_layout import clarified_inputs
 from tests.unit.preflight_world import blank
 
 NEWEST = RELEASES["1.36"].newest_patch

@@ -21,7 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.support.contents im
     total_bytes,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import STATUS_REPORT
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import support_archive, support_shares
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.support import support_archive, support_shares
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.support.archive import assemble
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.support.omissions import cut_lines, left_out_lines
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.support.shares import host_shares

@@ -15,9 +15,9 @@ import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import plan as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import report
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.foreign import OWN_FLAG
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION, supported
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.foreign import OWN_FLAG
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.adoption import inventory_file
 from tests.unit.hand_built import API, HandBuiltNode, described, request
 

@@ -22,9 +22,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.balancer_p
     plan_vip,
     stages,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster import foreign_vip
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import node_labels
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import ClusterSnapshot, Machine
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import foreign_vip
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.node_settings import node_settings
 from tests.unit.hand_built import HandBuiltNode
 from tests.unit.hand_built import request as adoption_request

@@ -20,7 +20,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import read_unfinished
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import ca_rotation_keys, ca_rotation_plan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.security import ca_rotation_keys, ca_rotation_plan
 from tests.unit import rotation_world
 from tests.unit.lease_server import DENIED
 from tests.unit.rotation_world import KilledError, World

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.light_repair import DISCARD_FILES, LightRepair
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, Shell, alternatives_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import KUBELET_CONF, STATIC_PODS
@@ -20,7 +21,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Ho
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_kubernetes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.node_name import KUBELET_CERTIFICATE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.actions import carry_out
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.causes import causes_first
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.damaged_files import check_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.host_health import HostHealth

@@ -9,6 +9,7 @@ import random
 import pytest
 import yaml
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import flags_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.yaml_source import parse
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.manifests import settings_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import manifest_flags
@@ -16,7 +17,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.etcd_manifest 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubeadm_files import command_line
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.manifest import read_manifest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.running_manifest import differing_flags
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import flags_of
 
 PIECES = [*"abc   \n\n\t#:,-?'\"\\{}[]&*!|>%@=é😀", ": ", " #", "- ", "---", "long words in a row "]
 EDITED = """\

@@ -22,7 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.receipts impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.machines import ALIVE, SERVING
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.node_checks import check_inventory
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import KubernetesUpgrade
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.verify_report import check_addresses
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.health.verify_report import check_addresses
 from tests.unit import running_cluster
 from tests.unit.preflight_world import ADDRESSES, PLANES, WORKERS, World, existing
 from tests.unit.removal_world import Removal

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import importlib
 import json
 import random
 import re
@@ -25,13 +24,14 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host import second_
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.mounted_files import additional_pods
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.step_action import step_class
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation import step as operation_step
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps import drift_plan, recover_plan, restore_plan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.recovery import recover_plan, restore_plan
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.site import drift_plan
 from tests.unit.fake_renewal_host import FakeRenewalHost
 from tests.unit.plugins.action import test_restore_plan as restores
 from tests.unit.plugins.module_utils.certificates.test_renewal_timer_run import FakeTimerHost
 
-STEPS = "ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps"
 PLAYBOOKS = Path(__file__).parents[5] / "playbooks"
 POD = {
     "apiVersion": "v1",
@@ -162,7 +162,7 @@ def facts_with_copy(*hosts: str) -> dict[str, Any]:
 @pytest.mark.parametrize("name", ["node_operation", "reboot", "power", "encryption", "endpoint", "move"])
 def test_a_plan_is_refused_only_for_the_hosts_that_it_touches(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
     monkeypatch.setattr(operation_step, "show_plan", MagicMock())
-    step = importlib.import_module(f"{STEPS}.{name}_plan").Step
+    step = step_class(f"{name}_plan")
     action = MagicMock(STATIC_POD_GROUPS=step.STATIC_POD_GROUPS, _task=MagicMock(check_mode=False, action="step"))
     playbooks = "".join(path.read_text() for path in (*PLAYBOOKS.glob("*.yml"), *PLAYBOOKS.glob("phases/*.yml")))
     assert step.STATIC_POD_GROUPS
@@ -175,7 +175,7 @@ def test_a_plan_is_refused_only_for_the_hosts_that_it_touches(monkeypatch: pytes
 
 
 def test_every_pass_of_a_ca_rotation_is_checked() -> None:
-    groups = importlib.import_module(f"{STEPS}.ca_rotation_plan").Step.STATIC_POD_GROUPS
+    groups = step_class("ca_rotation_plan").STATIC_POD_GROUPS
     assert set(groups) == {f"{PREFIX}{name}_control_plane" for name in PASS_OF.values()}
 
 

@@ -17,17 +17,17 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates import timer_kubelets
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import (
+    ControlPlaneSettings,
+    DesiredSettings,
+    RunningSettings,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import csr_parser, kubelet_approval, kubelet_csr
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.csr_reader import read_stored_request
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import Request, Response
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import (
-    ControlPlaneSettings,
-    DesiredSettings,
-    RunningSettings,
-)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.node_checks import (
     KUBELET_CA,
     check_kubelet_verification,

@@ -15,15 +15,16 @@ from typing import Any
 import pytest
 import yaml
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster import live_inputs
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import extra_args, parse_settings
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.setting_documents import API, SCHEDULER
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL, WARNING
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.flag_values import SettingError, render_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd import environment
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.stacked_flags import stacked_flags
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import components, config, tolerations
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import directory
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import component_checks, live_inputs
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import extra_args, parse_settings
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.setting_documents import API, SCHEDULER
+from ansible_collections.quorum.kubeadm.plugins.module_utils.site import component_checks
 from tests.unit.running_cluster import INPUTS, desired, running, settings
 
 FOLDER = "/etc/kubernetes/component-files/kube-apiserver"

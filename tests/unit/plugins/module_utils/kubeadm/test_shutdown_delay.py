@@ -10,6 +10,8 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster import input_differences
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import extra_args
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drift.manifests import compare_manifests
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import config, shutdown_delay
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import (
@@ -20,8 +22,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
     plan_static_pods,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods_hold import stop_pods
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import input_differences
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import extra_args
 from tests.unit.doubles.static_pods import FakeStaticPods
 
 FLAG, PROXY, VIP = "shutdown-delay-duration", "127.0.0.1:7445", "192.0.2.10:6443"

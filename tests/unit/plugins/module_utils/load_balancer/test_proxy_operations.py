@@ -11,9 +11,13 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import parse_node_info
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import ClusterLayout, make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation import checks
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.maintenance import plan_maintenance
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.proxy_update import plan_proxy_update
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import (
     ClusterSnapshot,
     LoadBalancer,
@@ -21,11 +25,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot 
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.health import runs_haproxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.proxies import proxy_inputs
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import ClusterLayout, make_layout
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.maintenance import plan_maintenance
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.proxy_update import plan_proxy_update
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.maintenance_plan import usable_balancers
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.rolling.maintenance_plan import usable_balancers
 from tests.unit.removal_world import Removal
 
 PLANES = ["cp1", "cp2", "cp3"]

@@ -10,11 +10,11 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import parse_node_info
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
 from ansible_collections.quorum.kubeadm.plugins.module_utils.move.facts import MoveFacts, MoveRequest, MoveStatus
 from ansible_collections.quorum.kubeadm.plugins.module_utils.move.plan import MovePlan, plan_move
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import make_layout
 from tests.unit.plays.rehearsal import GROUPS
 from tests.unit.preflight_world import ADDRESSES, PLANES, VIP, WORKERS, World
 

@@ -9,7 +9,7 @@ from collections.abc import Callable
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.endpoint_host import endpoint_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.endpoint_host import endpoint_host
 from tests.unit.preflight_world import ADDRESSES, BALANCERS, PLANES, WORKERS, World, blank, existing
 
 Edit = Callable[[World], object]

@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs import CLUSTER
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import kubelet_values, validators
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import CLUSTER
 from tests.unit.preflight_world import BALANCERS, PLANES, WORKERS, World, blank, existing
 
 EVIL: list[Any] = [

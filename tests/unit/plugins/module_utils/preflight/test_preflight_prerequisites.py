@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import facts, kernel
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.kernel import modules_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.pod_network import check_cpu_levels
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.facts import parse_node_info
 from tests.unit.plugins.module_utils.fake_host import FakeHost
 from tests.unit.preflight_world import World, blank, existing
 

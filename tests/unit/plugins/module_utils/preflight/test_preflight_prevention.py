@@ -9,14 +9,14 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.live_inputs import INPUTS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.disk_latency import sync_milliseconds
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.network_probes import BackgroundProbes
+from ansible_collections.quorum.kubeadm.plugins.module_utils.node_facts.host_queries import query_etcd_disk
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight import kubespray
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.context import PreflightContext
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.fixed_settings import describe_fixed_settings
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.host_queries import query_etcd_disk
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.live_inputs import INPUTS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import known_names
 from tests.unit.preflight_world import CA, World, blank, existing
 

@@ -3,9 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The checks for public addresses, and the test of the network between the machines."""
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.group_names import check_group_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.rules import INPUT, Chain
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.connections import filtered_ports
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.group_names import check_group_names
 from tests.unit.preflight_world import World, existing
 
 PUBLIC = {"interface": "eth1", "address": "192.0.2.7", "prefix": 32, "family": 4}

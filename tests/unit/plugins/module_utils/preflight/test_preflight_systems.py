@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.systems import UBUNTU_22_04, base_release
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.facts import read_os
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.systems import UBUNTU_22_04, base_release
 from tests.unit.plugins.module_utils.fake_host import FakeHost
 from tests.unit.preflight_world import blank, existing
 

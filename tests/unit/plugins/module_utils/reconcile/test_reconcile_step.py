@@ -21,6 +21,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.leak im
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import HostRecord, Rotation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.tokens import key_id
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import ROTATION_CONFIG_MAP
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import extra_args
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.setting_documents import API, SCHEDULER
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
     Playbook,
@@ -40,8 +42,6 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.cluster i
     reconcile,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.plan import RestoredNode, plan_reconcile
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.running_settings import extra_args
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.setting_documents import API, SCHEDULER
 from ansible_collections.quorum.kubeadm.plugins.modules import reconcile_step
 from tests.integration.certificates import Authority
 from tests.unit import running_cluster

@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster import running_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.preflight.kept_versions import SiteVersions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import FLANNEL_IMAGE, release_for
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site import running_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_versions import check_images
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import KubernetesUpgrade, RollingRestart
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.plan import UpgradeRequest, kept_etcd

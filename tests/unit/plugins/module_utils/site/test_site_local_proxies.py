@@ -11,17 +11,17 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs import GROUP_NAMES
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network import calico, cilium
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import parse_pod_network
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import read_haproxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site import prepared
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.inputs import GROUP_NAMES
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.schedule import SiteRequest, SiteSchedule
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.desired_settings import from_cluster
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.cluster_layout import require_endpoint
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.common.cluster_layout import require_endpoint
 from tests.consistency.test_baseline import role_template
 from tests.unit import running_cluster
 from tests.unit.preflight_world import BALANCERS, CA, FOREIGN_CA, PLANES, VIP, WORKERS, World, blank, existing

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.site.layout import make_layout
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import make_layout
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import (
     derived_facts,
     load_balancer_defaults,

@@ -12,8 +12,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.status.overview imp
     summarize,
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import STATUS_BACKUP
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.status_plan import choose_route
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.status_report import (
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.health.status_plan import choose_route
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.health.status_report import (
     backup_line,
     best_etcd_view,
     scheduled_backups,
