@@ -28,21 +28,28 @@ KUBE_VERSION ?= # Empty lets the lab choose the version.
 LINK := .build/collections/ansible_collections/quorum/kubeadm
 LINK_COLLECTION = mkdir -p $(dir $(LINK)) && ln -sfn ../../../.. $(LINK)
 
+# `make help` lists these targets first.
+MAIN_TARGETS := install test lab docs
+TARGET_LINES = awk -F ':.*\#\# ' '/^[a-z0-9-]+:.*\#\# / {printf "  make %-20s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+
 .PHONY: help
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  make %-20s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@echo "Start here:"
+	@for target in $(MAIN_TARGETS); do $(TARGET_LINES) | grep "^  make $$target "; done
+	@printf '\nOther targets:\n'
+	@$(TARGET_LINES) | grep -v $(MAIN_TARGETS:%=-e '^  make % ')
 
 .PHONY: install venv
 install: ## Install Ansible and what the playbooks need into .venv, without test tools
 	@bash requirements/venv.sh run
 	@$(LINK_COLLECTION)
 	@echo "Installed. In each new shell, run this here: . .venv/bin/activate"
-venv: ## The same with the test tools
+venv: ## Install Ansible and the test tools into .venv
 	@bash requirements/venv.sh test
 	@$(LINK_COLLECTION)
 
 .PHONY: lab
-lab: venv ## Download, build or reuse the software, start the node containers, run site, verify (options: QUICK_START=1, ADDONS=web, KUBE_VERSION)
+lab: venv ## Build a cluster in containers (needs root; options: QUICK_START=1, ADDONS=web, KUBE_VERSION)
 	@python3 -m lab needs
 	@python3 -m lab deps
 ifneq ($(IS_QUICK_START),)
@@ -73,9 +80,9 @@ verify: venv ## Run the verify playbook against the lab
 	@ansible-playbook playbooks/verify.yml -i $(INVENTORY) $(PLAYBOOK_ARGS)
 
 .PHONY: test test-affected test-gate test-all
-test: venv ## ruff, unit tests, static consistency rules, rehearsals of the main playbooks (no root, containers or Go)
+test: venv ## Run ruff, the unit tests, the repository's rules and the main playbooks against doubles (no root, containers or Go)
 	@python3 -m tests.run fast
-test-affected: venv ## The other tests that your change affects (most changes need root)
+test-affected: venv ## The tests beyond make test that your change affects (most changes need root)
 	@python3 -m tests.run affected
 test-gate: venv ## What .ci/run adds to make test: linters, an installation, upgrade and replacement, selected tests
 	@python3 -m tests.run gate $(if $(MINUTES),--minutes $(MINUTES)) $(if $(LIMIT),--limit $(LIMIT))

@@ -23,7 +23,6 @@ build_ignore:
   - "*.retry"
   - "*.tar.gz"
   - extensions
-  - maintenance
   - mkdocs.yml
   - molecule
   - pyproject.toml
@@ -62,8 +61,10 @@ build_ignore:
   - lab/node
   - lab/upstream
   - lab/rocky9
+  - lab/sid-files
   - lab/test-images
   - lab/vm-files
-  - tests/[!f]*
+  - maintenance/[!R]*
+  - tests/[!fR]*
   - tests/*.py
   - tests/faults/[!FR]*

@@ -97,4 +97,6 @@ nav:
       - measurements.md
       - releases.md
   - Contribute:
+      - architecture.md
       - design.md
+      - extending.md

@@ -199,7 +199,7 @@ def main(
         status = fetch_checksums()
     report.steps += [
         f"make docs, to add {version.series} to the version table in docs/requirements.md",
-        'continue with "A new Kubernetes version" in CONTRIBUTING.md' if not version.is_preview
+        'continue with "A new Kubernetes version" in maintenance/README.md' if not version.is_preview
         else "a preview never becomes the default: run the command again when the release is final",
     ]  # fmt: skip
     report.print()

@@ -32,7 +32,7 @@ SECONDS = re.compile(r"\d (?:ms|s|seconds|min|minutes)\b")
 
 
 def without_the_example(text: str) -> str:
-    """CONTRIBUTING.md builds a playbook that the collection does not have. test_new_operation_plays.py runs it."""
+    """docs/extending.md builds a playbook that the collection does not have. test_new_operation_plays.py runs it."""
     return re.sub(r"(?ms)^## A new rolling operation$.*?(?=^## )", "", text)
 
 
@@ -95,12 +95,22 @@ def problems_of_command(command: str) -> Iterator[str]:
         yield from (f"{name} does not know -e {one}=" for one in EXTRA.findall(command) if one not in known)
 
 
+@cache
+def internal_names() -> frozenset[str]:
+    """The Molecule scenarios and the groups that plays select, which the pages for contributors name."""
+    plays = "\n".join(path.read_text() for path in playbook_files("phases/*.yml"))
+    groups = re.findall(r"(?:groups\[|'groups', 'contains', )'(\w+)'", plays)
+    scenarios = [path.parent.name for path in ROOT.glob("molecule/*/molecule.yml")]
+    return frozenset((*groups, *scenarios))
+
+
 def unknown_names(text: str) -> set[str]:
     """Names in code spans that look like the collection's variables but do not exist."""
     code = " ".join(CODE.findall(text))
     words = {word for word in re.findall(r"(?<![\w./:-])[a-z]\w+(?![\w/*]|\.\w)", code) if VARIABLE.fullmatch(word)}
     known = {*defaults(), *ROLES, *MODULES, *STEPS, *GROUPS, *KUBESPRAY, *(path.stem for path in playbook_files())}
     known |= {entry for role in ROLES for entry in variables.specs(role)} | set(OLD_VARIABLES)
+    known |= internal_names()
     selinux_types = {word for word in words if word.endswith("_t")}
     return {word for word in words - known - selinux_types if not METRIC.match(word)}
 

@@ -12,10 +12,20 @@ from docs import generate
 from docs.reference import figures, indexes, playbooks, variables
 from tests.consistency import pages
 from tests.consistency.pages import DOCUMENTS, MANUAL
+from tests.consistency.recipe import example_files
 from tests.consistency.repo import ROLES, ROOT, where
 from tests.consistency.rules import rule
 
 DOCS = ROOT / "docs"
+# The hand-written pages for contributors that are outside docs/.
+SOURCE_GUIDES = (
+    "CONTRIBUTING.md",
+    "maintenance/README.md",
+    "molecule/README.md",
+    "roles/README.md",
+    "tests/README.md",
+    "tests/faults/README.md",
+)
 
 
 @rule(generate.PAGES)
@@ -160,12 +170,13 @@ def test_every_option_has_a_row_or_links_to_one(name: str) -> None:
         assert re.search(rf"(?m)^[|-] `{option}=", home), option
 
 
-@rule([*sorted(DOCS.glob("*.md")), ROOT / "README.md"])
+@rule([*sorted(DOCS.glob("*.md")), ROOT / "README.md", *(ROOT / name for name in SOURCE_GUIDES)])
 def test_named_files_exist(path: Path) -> None:
     """Checks every path in backticks that starts with one of this repository's directories."""
-    for name in re.findall(
-        r"`((?:docs|inventories|lab|molecule|playbooks|plugins|requirements|roles|tests)/[\w/.-]+)`", path.read_text()
-    ):
+    directories = "docs|inventories|lab|maintenance|molecule|playbooks|plugins|requirements|roles|tests"
+    for name in re.findall(rf"`((?:{directories})/[\w/.-]+)`", path.read_text()):
+        if name in example_files() or "NAME" in name:
+            continue
         hidden = "/." in name  # created at run time
         assert hidden or (ROOT / name).exists(), f"{path.name} names {name}"
 

@@ -125,7 +125,7 @@ def test_site_can_be_read_with_the_example(path: Path) -> None:
 @rule(EXAMPLES)
 def test_the_example_sets_only_what_exists_and_spreads_its_control_planes(path: Path) -> None:
     found = inventory(path)
-    known = {name for role in (ROOT / "roles").iterdir() for name in options(role.name)}
+    known = {name for role in (ROOT / "roles").iterdir() if role.is_dir() for name in options(role.name)}
     for values in found["_meta"]["hostvars"].values():
         assert {name for name in values if not name.startswith("ansible_")} <= known
     if path == SMALL:  # a single site, so it has no zones

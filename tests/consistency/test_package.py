@@ -20,7 +20,7 @@ METADATA = {"FILES.json", "MANIFEST.json", "LICENSE"}
 # What `make install` needs in the unpacked archive.
 INSTALLER = {"Makefile", "ansible.cfg", "requirements/run.txt", "requirements/newest.txt", "requirements/venv.sh"}
 # These directories hold pages of the manual, or pages that it links to.
-MANUAL = {"docs", "bench", "lab", "tests"}
+MANUAL = {"docs", "bench", "lab", "maintenance", "tests"}
 # Files that a user's checkout may contain and that must never be published.
 PRIVATE = (
     "cluster/hosts.yml",

@@ -1,4 +1,4 @@
-"""The example in CONTRIBUTING.md obeys the repository's rules. test_new_operation_plays.py rehearses it."""
+"""The example in docs/extending.md obeys the repository's rules. test_new_operation_plays.py rehearses it."""
 
 from __future__ import annotations
 

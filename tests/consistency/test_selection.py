@@ -58,7 +58,7 @@ def test_a_guide_affects_no_cluster_test() -> None:
 
 def test_references_lead_to_every_task_file_and_template() -> None:
     """A new way to include a file must be added to tests/dependencies.py, or changes to it would select nothing."""
-    roles = [path.name for path in (ROOT / "roles").iterdir() if path.name != SHARED]
+    roles = [path.name for path in (ROOT / "roles").iterdir() if path.is_dir() and path.name != SHARED]
     entries = [
         f"roles/{role}/tasks/{name}.yml" for role in roles for name in (*specs(role), *ENTRY_POINTS.get(role, ()))
     ]

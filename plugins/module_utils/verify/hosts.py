@@ -14,7 +14,8 @@ from .checks import HostResults
 from .daemons import check_daemons, check_etcd_speed, check_static_pods
 from .damaged_files import check_files, check_software
 from .host_health import parse_health, read_log
-from .machines import check_clocks, check_disks, check_kernel, check_memory, check_mtus, check_pod_addresses
+from .machines import CHECKS as MACHINE_CHECKS
+from .machines import check_clocks, check_mtus
 from .static_pods import check_manifests
 
 # The kubelet knows more about these failures than the API does.
@@ -23,8 +24,7 @@ KUBELET_CHECKS = ("nodes", "probe pods")
 
 def diagnose_hosts(results: HostResults, control_planes: Sequence[str], etcd_members: Sequence[str]) -> list[Row]:
     hosts = [parse_health(name, node) for name, node in results.results.items() if node and node.get("health")]
-    checks = (check_disks, check_memory, check_kernel, check_pod_addresses)
-    machines = [row for host in hosts for check in checks for row in check(host)]
+    machines = [row for host in hosts for check in MACHINE_CHECKS for row in check(host)]
     machines += check_clocks({host.name: results.clocks[host.name] for host in hosts if host.name in results.clocks})
     daemons = [row for host in hosts for row in check_daemons(host)]
     daemons += [row for host in hosts for row in check_static_pods(host, control_planes, etcd_members)]

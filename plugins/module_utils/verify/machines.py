@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import shlex
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from ..cluster import host_rules
@@ -160,3 +160,12 @@ def check_mtus(hosts: Sequence[HostHealth]) -> Iterator[Row]:
                 Playbook("reboot"),
             )
             yield hint("mtu", name, f"{interface.interface} has MTU {interface.mtu}, other nodes have {usual}", step)
+
+
+# The checks that need the facts of only one host.
+CHECKS: tuple[Callable[[HostHealth], Iterable[Row]], ...] = (
+    check_disks,
+    check_memory,
+    check_kernel,
+    check_pod_addresses,
+)

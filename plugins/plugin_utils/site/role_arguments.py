@@ -76,7 +76,7 @@ def all_options(roles: Path = ROLES) -> dict[str, dict[str, Any]]:
 @cache
 def _prefixes() -> tuple[str, ...]:
     """Return the prefixes of role variables, except the bare `kube_`, which other software also uses."""
-    return tuple(sorted({f"{role.name}_" for role in ROLES.iterdir() if role.name != "kube"}))
+    return tuple(sorted({f"{role.name}_" for role in ROLES.iterdir() if role.is_dir() and role.name != "kube"}))
 
 
 @cache

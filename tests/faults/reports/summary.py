@@ -162,7 +162,7 @@ def release_set() -> list[str]:
     return [
         "## The release set",
         "",
-        "[`python3 -m tests.faults.release`](../../CONTRIBUTING.md#the-release-set) runs "
+        "[`python3 -m tests.faults.release`](README.md#the-release-set) runs "
         + ", ".join(f"`{job.title}`" for job in JOBS)
         + ". The other rows of a campaign with `--points` would take too long.",
         "",

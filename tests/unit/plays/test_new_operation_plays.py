@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs the operation that CONTRIBUTING.md shows, from the files that it prints."""
+"""Runs the operation that docs/extending.md shows, from the files that it prints."""
 
 from __future__ import annotations
 
