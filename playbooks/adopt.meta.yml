@@ -9,13 +9,14 @@ argument_specs:
     short_description: Options of the adopt playbook
     topic: Build and inspect
     position: 2
+    guide: adopt.md
     changes: >-
       adopted.yml next to the inventory, the binaries and services of every node, and the ConfigMaps kubeadm-config and
       kubelet-config.
     check_mode: Run every check, and print the inventory, the differences, and the path to a highly available cluster.
     notes: If the run is interrupted, run the same command again to resume.
     imports: [verify]
-    examples: ansible-playbook quorum.kubeadm.adopt -i INVENTORY --check
+    examples: ansible-playbook quorum.kubeadm.adopt -i cluster --check
     options:
       allow_downtime:
         description: Accept API downtime while an etcd with one or two members is converted.
@@ -27,6 +28,7 @@ argument_specs:
         description: Let O(adopt_vip) drop notify scripts, restricted binds and a backend's access rules.
         type: bool
         default: false
+        skips_check: true
       adopt_vip_rollback:
         description: Restore the keepalived and HAProxy from before O(adopt_vip).
         type: bool

@@ -5,11 +5,11 @@
 # Changes: adopted.yml next to the inventory, the binaries and services of every node, and the ConfigMaps kubeadm-config and
 # kubelet-config.
 #   --check                          Run every check, and print the inventory, the differences, and the path to a highly available cluster
-#   -e allow_downtime=true           Accept API downtime while an etcd with one or two members is converted (false)
-#   -e adopt_vip=true                Put the hand-built keepalived and HAProxy of an adopted cluster under kube_lb (false)
-#   -e adopt_vip_accept_losses=true  Let adopt_vip drop notify scripts, restricted binds and a backend's access rules (false)
-#   -e adopt_vip_rollback=true       Restore the keepalived and HAProxy from before adopt_vip (false)
-#   -e adopt_rollback=true           Restore the files and ConfigMaps from before the adoption (false)
+#   -e allow_downtime=true           Accept API downtime while an etcd with one or two members is converted
+#   -e adopt_vip=true                Put the hand-built keepalived and HAProxy of an adopted cluster under kube_lb
+#   -e adopt_vip_accept_losses=true  Let adopt_vip drop notify scripts, restricted binds and a backend's access rules
+#   -e adopt_vip_rollback=true       Restore the keepalived and HAProxy from before adopt_vip
+#   -e adopt_rollback=true           Restore the files and ConfigMaps from before the adoption
 # It also accepts the options of verify. If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from adopt.meta.yml.
 

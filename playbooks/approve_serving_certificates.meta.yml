@@ -8,9 +8,10 @@ argument_specs:
     short_description: Options of the approve_serving_certificates playbook
     topic: Certificates and keys
     position: 3
+    guide: certificates.md#kubelet-serving-certificates
     changes: Those requests, and the list of node names that the renewal timer uses.
     check_mode: Show what would be approved.
     one_stage: one request to the API
-    examples: ansible-playbook quorum.kubeadm.approve_serving_certificates -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.approve_serving_certificates -i cluster
     option_sets: [serving]
     options: {}

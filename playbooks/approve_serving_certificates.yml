@@ -3,7 +3,7 @@
 # Only needed with kube_kubelet_serving_certificates. Schedule it if the cluster has no renewal timer.
 # Changes: Those requests, and the list of node names that the renewal timer uses.
 #   --check                      Show what would be approved
-#   -e serving_deny_others=true  Deny kubelet serving certificate requests that do not match the inventory (false)
+#   -e serving_deny_others=true  Deny kubelet serving certificate requests that do not match the inventory
 # `make docs` generates this comment from approve_serving_certificates.meta.yml.
 
 - name: Start

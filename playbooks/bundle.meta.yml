@@ -8,11 +8,12 @@ argument_specs:
     short_description: Options of the bundle playbook
     topic: Air-gapped installs
     position: 1
+    guide: sources.md#air-gapped-bundle
     changes: Nothing on any host.
     check_mode: List the contents with sizes and checksums, without downloading anything.
     one_stage: writes one file on the controller
     without_run_lock: changes no cluster
-    examples: ansible-playbook quorum.kubeadm.bundle -e kube_bundle_arch=ARCH
+    examples: ansible-playbook quorum.kubeadm.bundle -e kube_bundle_arch=amd64
     options:
       kube_version:
         description: Kubernetes version to bundle.

@@ -12,7 +12,7 @@
 #   -e kube_runc_version=VERSION          Version of runc to bundle (the one pinned for kube_version)
 #   -e kube_etcd_version=VERSION          Version of etcd to bundle (the one pinned for kube_version)
 #   -e kube_flannel_version=VERSION       Version of flannel to bundle (the one pinned for kube_version)
-#   -e kube_bundle_list=true              Same as --check (false)
+#   -e kube_bundle_list=true              Same as --check
 #   -e kube_bundle_signing_key_file=FILE  Ed25519 private key (PEM) to sign the bundle with
 #   -e kube_bundle_skopeo_options=LIST    Extra skopeo options, such as --authfile=/path
 # `make docs` generates this comment from bundle.meta.yml.

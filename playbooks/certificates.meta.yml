@@ -8,10 +8,11 @@ argument_specs:
     short_description: Options of the certificates playbook
     topic: Build and inspect
     position: 5
+    guide: certificates.md#check-certificates
     changes: Nothing, except the metrics file if you ask for one.
     one_stage: only reads
     without_run_lock: changes no cluster
-    examples: ansible-playbook quorum.kubeadm.certificates -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.certificates -i cluster
     options:
       kube_certificates_warn_days:
         description: Warn about certificates that expire within this many days.

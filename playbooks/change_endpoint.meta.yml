@@ -8,6 +8,7 @@ argument_specs:
     short_description: Options of the change_endpoint playbook
     topic: Upgrade and reconfigure
     position: 7
+    guide: endpoint.md#change-the-api-endpoint
     changes: >-
       The API server certificates, the load balancers and proxies, the kubeconfigs, kubeadm-config and cluster-info. The kubelets,
       kube-proxy and the pod network restart. No node is drained.
@@ -18,8 +19,8 @@ argument_specs:
     imports: [site, verify]
     changes_all_machines: true
     examples: |-
-      ansible-playbook quorum.kubeadm.change_endpoint -i INVENTORY
-      ansible-playbook quorum.kubeadm.change_endpoint -i INVENTORY -e endpoint_retire=true
+      ansible-playbook quorum.kubeadm.change_endpoint -i cluster
+      ansible-playbook quorum.kubeadm.change_endpoint -i cluster -e endpoint_retire=true
     options:
       endpoint_retire:
         description: Stop serving the old endpoint, unless something still uses it.
@@ -29,6 +30,7 @@ argument_specs:
         description: Retire the old endpoint even if clients or objects still use it.
         type: bool
         default: false
+        skips_check: true
       endpoint_balancers:
         description: With endpoint_retire, also stop these dedicated load balancers, which have left kube_lb.
         type: list

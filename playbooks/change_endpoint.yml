@@ -4,8 +4,8 @@
 # Changes: The API server certificates, the load balancers and proxies, the kubeconfigs, kubeadm-config and cluster-info. The
 # kubelets, kube-proxy and the pod network restart. No node is drained.
 #   --check                            Print all findings and the plan
-#   -e endpoint_retire=true            Stop serving the old endpoint, unless something still uses it (false)
-#   -e endpoint_force=true             Retire the old endpoint even if clients or objects still use it (false)
+#   -e endpoint_retire=true            Stop serving the old endpoint, unless something still uses it
+#   -e endpoint_force=true             Retire the old endpoint even if clients or objects still use it
 #   -e endpoint_balancers=HOST,HOST    With endpoint_retire, also stop these dedicated load balancers, which have left kube_lb ([])
 #   -e endpoint_watch_seconds=SECONDS  How long to watch for clients of the old endpoint before it is retired (15)
 #   -e roll_batch=N                    Number or percentage of kubelets that restart at a time, after the first one (20%)

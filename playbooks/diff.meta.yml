@@ -8,10 +8,11 @@ argument_specs:
     short_description: Options of the diff playbook
     topic: Build and inspect
     position: 4
+    guide: drift.md
     changes: Nothing.
     one_stage: only reads
     without_run_lock: changes no cluster
-    examples: ansible-playbook quorum.kubeadm.diff -i INVENTORY -e diff_fail=true
+    examples: ansible-playbook quorum.kubeadm.diff -i cluster -e diff_fail=true
     unused_options: [addon_wait_seconds]
     options:
       diff_fail:

@@ -2,7 +2,7 @@
 # Lists every difference between the inventory and the running cluster, including manual changes to static pod manifests and
 # kubelet files, and names the playbook that resolves it.
 # Changes: Nothing.
-#   -e diff_fail=true        Fail if there is a difference, or if something could not be compared (false)
+#   -e diff_fail=true        Fail if there is a difference, or if something could not be compared
 #   -e diff_ignore=PATTERNS  Shell patterns for differences that do not count, separated by commas
 #   -e output=json           Report format (text)
 #   -e output_file=FILE      Also write the JSON document to this file on the controller

@@ -8,13 +8,14 @@ argument_specs:
     short_description: Options of the drill playbook
     topic: Build and inspect
     position: 7
+    guide: drills.md
     changes: >-
       One machine, for about a minute. The machine reverts the failure itself if the run is killed or the machine
       reboots.
     check_mode: >-
       Print the target machine, every safety check, the expected client wait, and how the failure is reverted.
     imports: [verify]
-    examples: ansible-playbook quorum.kubeadm.drill -i INVENTORY -e drill=NAME
+    examples: ansible-playbook quorum.kubeadm.drill -i cluster -e drill=NAME
     options:
       drill:
         description: The failure to inject. Start with V(api_server).

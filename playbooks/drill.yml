@@ -11,7 +11,7 @@
 #   -e drill_seconds=SECONDS       Duration of the failure, from 10 to 300, or 0 for as long as the drill needs (0)
 #   -e drill_rate=N                Probe requests of each kind per second, from 3 to 10 (10)
 #   -e drill_directory=DIR         Directory on the controller for the reports (.drills next to the inventory)
-#   -e kube_drill_allowed=true     Allow drills on this cluster (false)
+#   -e kube_drill_allowed=true     Allow drills on this cluster
 # It also accepts the options of verify.
 # `make docs` generates this comment from drill.meta.yml.
 

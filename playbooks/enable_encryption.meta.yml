@@ -8,6 +8,7 @@ argument_specs:
     short_description: Options of the enable_encryption playbook
     topic: Certificates and keys
     position: 4
+    guide: encryption.md#enable-encryption-on-a-running-cluster
     changes: The API server manifests, the encryption configuration, kubeadm-config, and the Secrets in etcd.
     check_mode: Print the state of each API server and the steps.
     notes: >-
@@ -15,7 +16,7 @@ argument_specs:
       command again to resume. Encryption cannot be disabled again.
     imports: [verify]
     changes_all_machines: true
-    examples: ansible-playbook quorum.kubeadm.enable_encryption -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.enable_encryption -i cluster
     options:
       allow_downtime:
         aliases: [upgrade_allow_downtime]

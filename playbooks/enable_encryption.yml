@@ -3,7 +3,7 @@
 # writes, rewrites every Secret, and checks the result in etcd. The API servers restart one at a time, twice.
 # Changes: The API server manifests, the encryption configuration, kubeadm-config, and the Secrets in etcd.
 #   --check                 Print the state of each API server and the steps
-#   -e allow_downtime=true  Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e allow_downtime=true  Accept API downtime on a cluster with one control plane, or two with stacked etcd
 # It also accepts the options of verify. First set kube_control_plane_encryption_at_rest to true in the inventory. If the run is
 # interrupted, run the same command again to resume. Encryption cannot be disabled again.
 # `make docs` generates this comment from enable_encryption.meta.yml.
@@ -172,4 +172,4 @@
       run_once: true
 
 # Deprecated names that still work. `make docs` generates this comment too.
-#   -e upgrade_allow_downtime=true  Old name of allow_downtime (false)
+#   -e upgrade_allow_downtime=true  Old name of allow_downtime

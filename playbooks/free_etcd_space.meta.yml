@@ -8,11 +8,12 @@ argument_specs:
     short_description: Options of the free_etcd_space playbook
     topic: Backup and recovery
     position: 1
+    guide: troubleshooting.md#no-space-in-etcd
     changes: Old revisions and unused space in the etcd databases. No Kubernetes object changes.
     check_mode: Show what would be done.
     changes_all_machines: true
     one_stage: one module call, which plans all of its steps
-    examples: ansible-playbook quorum.kubeadm.free_etcd_space -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.free_etcd_space -i cluster
     options:
       allow_downtime:
         description: >-

@@ -3,7 +3,7 @@
 # Works for stacked and external etcd, even when the quota is full and etcd rejects all writes.
 # Changes: Old revisions and unused space in the etcd databases. No Kubernetes object changes.
 #   --check                 Show what would be done
-#   -e allow_downtime=true  Accept a few seconds of etcd downtime with one or two members (false)
+#   -e allow_downtime=true  Accept a few seconds of etcd downtime with one or two members
 # `make docs` generates this comment from free_etcd_space.meta.yml.
 
 - name: Start
@@ -64,4 +64,4 @@
         __done: "{{ __etcd_space if __etcd_space is changed else __etcd_unused }}"
 
 # Deprecated names that still work. `make docs` generates this comment too.
-#   -e free_allow_downtime=true  Old name of allow_downtime (false)
+#   -e free_allow_downtime=true  Old name of allow_downtime

@@ -8,6 +8,7 @@ argument_specs:
     short_description: Options of the init playbook
     topic: Build and inspect
     position: 0
+    guide: install.md#write-an-inventory
     changes: >-
       Nothing on any machine. It writes a new directory, and ansible.cfg in the current directory if no such file is in effect.
       With O(init_add), it adds lines to hosts.yml instead.

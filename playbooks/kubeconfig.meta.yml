@@ -8,12 +8,13 @@ argument_specs:
     short_description: Options of the kubeconfig playbook
     topic: User access
     position: 1
+    guide: teams.md#give-a-user-access
     changes: One ServiceAccount and one role binding per credential, and the kubeconfig on the controller.
     check_mode: Print what would be issued or revoked.
     notes: Every run issues a new credential. It takes no run lock, so access can be revoked during an upgrade.
     one_stage: one action, which checks the role and the file before it creates anything
     without_run_lock: touches no machine, and must revoke access while another run holds the lock
-    examples: ansible-playbook quorum.kubeadm.kubeconfig -i INVENTORY -e kubeconfig_user=alice -e kubeconfig_role=view
+    examples: ansible-playbook quorum.kubeadm.kubeconfig -i cluster -e kubeconfig_user=alice -e kubeconfig_role=view
     options:
       kubeconfig_action:
         description: What to do. When listing or revoking, the user, role and namespace select the credentials.

@@ -9,7 +9,7 @@
 #   -e kubeconfig_namespace=NAME  Grant the role only in this namespace (the whole cluster)
 #   -e kubeconfig_duration=8h     The lifetime of a new credential, from 10m to 90d (8h)
 #   -e kubeconfig_file=FILE       The kubeconfig to write on the controller (.kube/USER.kubeconfig next to the inventory)
-#   -e kubeconfig_merge=true      Add a context to a file that has other entries, and keep its current context (false)
+#   -e kubeconfig_merge=true      Add a context to a file that has other entries, and keep its current context
 # Every run issues a new credential. It takes no run lock, so access can be revoked during an upgrade.
 # `make docs` generates this comment from kubeconfig.meta.yml.
 

@@ -8,11 +8,12 @@ argument_specs:
     short_description: Options of the maintain playbook
     topic: Reboot and power off
     position: 2
+    guide: maintenance.md#run-your-own-maintenance
     changes: Whatever your tasks change, on every machine that has them, or on those that you select.
     check_mode: Print all findings and the plan. The task files are only parsed.
     imports: [verify]
     changes_all_machines: true
-    examples: ansible-playbook quorum.kubeadm.maintain -i INVENTORY -e roll_drained_tasks=drivers.yml
+    examples: ansible-playbook quorum.kubeadm.maintain -i cluster -e roll_drained_tasks=drivers.yml
     option_sets: [roll, drain, gates, daemon_sets]
     unused_options: [reboot_only_if_needed]
     options:
@@ -31,6 +32,7 @@ argument_specs:
         description: Skip the machines on which an interrupted run has finished the same task files.
         type: bool
         default: true
+        if_false: Also run the tasks on the machines that an interrupted run has already finished.
       maintain_timeout:
         description: How long a machine may take to become healthy after the tasks.
         type: int

@@ -10,12 +10,13 @@ argument_specs:
     short_description: Options of the migrate_cni playbook
     topic: Upgrade and reconfigure
     position: 6
+    guide: pod-network.md#migrate-from-flannel-to-cilium
     changes: The pod network. Each node is drained and its pods get new addresses. No machine reboots.
     check_mode: Print all findings and the plan.
     notes: If the run is interrupted, run the same command again to resume.
     imports: [verify]
     changes_all_machines: true
-    examples: ansible-playbook quorum.kubeadm.migrate_cni -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.migrate_cni -i cluster
     option_sets: [drain, drain_aliases, gates, daemon_sets, probes]
     # It drains several control planes at once, so their API servers and etcd members must keep running.
     unused_options: [roll_drained_tasks]

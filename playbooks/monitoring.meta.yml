@@ -8,8 +8,9 @@ argument_specs:
     short_description: Options of the monitoring playbook
     topic: Build and inspect
     position: 6
+    guide: monitoring.md
     changes: The monitors, and their access to the metrics on every machine. No running cluster component restarts.
     check_mode: Show what would change.
     notes: Run it again after you add or remove machines. C(site) does this automatically.
-    examples: ansible-playbook quorum.kubeadm.monitoring -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.monitoring -i cluster
     options: {}

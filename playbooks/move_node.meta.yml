@@ -8,6 +8,7 @@ argument_specs:
     short_description: Options of the move_node playbook
     topic: Add and remove machines
     position: 3
+    guide: endpoint.md#change-a-nodes-address
     changes: >-
       The node's kubelet, certificates, static pods, etcd peer URL and host-network pods, and the load balancers. It then
       runs C(site) without the add-ons.
@@ -16,7 +17,7 @@ argument_specs:
       First give the machine its new address, and put that into the inventory. Remove the old address afterwards. If the
       run is interrupted, run the same command again to resume.
     imports: [site, verify]
-    examples: ansible-playbook quorum.kubeadm.move_node -i INVENTORY -e nodes=w1
+    examples: ansible-playbook quorum.kubeadm.move_node -i cluster -e nodes=w1
     option_sets: [drain, drain_aliases, gates, daemon_sets]
     options:
       nodes:

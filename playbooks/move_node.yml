@@ -5,7 +5,7 @@
 # runs site without the add-ons.
 #   --check                        Print all findings and the plan
 #   -e nodes=w1                    The node to move (required)
-#   -e allow_downtime=true         Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e allow_downtime=true         Accept API downtime on a cluster with one control plane, or two with stacked etcd
 #   -e drain_policy=POLICY         What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
 #   -e drain_seconds=SECONDS       Timeout for draining one node (300)
 #   -e drain_wait_seconds=SECONDS  Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
@@ -330,7 +330,7 @@
 
 # Deprecated names that still work. `make docs` generates this comment too.
 #   -e node=w1                             Old name of nodes (required)
-#   -e move_allow_downtime=true            Old name of allow_downtime (false)
+#   -e move_allow_downtime=true            Old name of allow_downtime
 #   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
 #   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
 #   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)

@@ -8,11 +8,12 @@ argument_specs:
     short_description: Options of the reboot playbook
     topic: Reboot and power off
     position: 1
+    guide: maintenance.md#reboot-a-machine
     changes: Every machine, or every machine that you select, is taken out of service and rebooted in turn.
     check_mode: Print all findings and the plan.
     imports: [verify]
     changes_all_machines: true
-    examples: ansible-playbook quorum.kubeadm.reboot -i INVENTORY -e reboot_upgrade_packages=true -e reboot_only_if_needed=true
+    examples: ansible-playbook quorum.kubeadm.reboot -i cluster -e reboot_upgrade_packages=true -e reboot_only_if_needed=true
     option_sets: [roll, drain, drain_aliases, gates, daemon_sets]
     options:
       nodes:
@@ -42,6 +43,7 @@ argument_specs:
         description: Skip the machines that an interrupted run has rebooted.
         type: bool
         default: true
+        if_false: Also reboot the machines that an interrupted run has already rebooted.
       reboot_timeout:
         description: How long a machine may take to reboot and become healthy.
         type: int

@@ -4,12 +4,12 @@
 # Changes: Every machine, or every machine that you select, is taken out of service and rebooted in turn.
 #   --check                           Print all findings and the plan
 #   -e nodes=cp1,w1                   Reboot only these machines, separated by commas (all)
-#   -e reboot_only_if_needed=true     Reboot only machines on which installed updates are waiting for it (false)
-#   -e reboot_upgrade_packages=true   Upgrade the OS packages after the drain (false)
+#   -e reboot_only_if_needed=true     Reboot only machines on which installed updates are waiting for it
+#   -e reboot_upgrade_packages=true   Upgrade the OS packages after the drain
 #   -e roll_until=HOST                Stop after this machine
 #   -e roll_batch=N                   Number or percentage of workers to take out of service at a time (1)
-#   -e allow_downtime=true            Accept API downtime with one control plane, one load balancer, or fewer than three etcd members (false)
-#   -e reboot_resume=false            Skip the machines that an interrupted run has rebooted (true)
+#   -e allow_downtime=true            Accept API downtime with one control plane, one load balancer, or fewer than three etcd members
+#   -e reboot_resume=false            Also reboot the machines that an interrupted run has already rebooted
 #   -e reboot_timeout=SECONDS         How long a machine may take to reboot and become healthy (1200)
 #   -e reboot_stable_seconds=SECONDS  How long a machine must stay healthy before it returns to service (15)
 #   -e roll_pools=ingress,general     Inventory groups to process in this order, separated by commas
@@ -72,7 +72,7 @@
 # Deprecated names that still work. `make docs` generates this comment too.
 #   -e reboot_hosts=cp1,w1                 Old name of nodes (all)
 #   -e reboot_batch=N                      Old name of roll_batch (1)
-#   -e reboot_allow_downtime=true          Old name of allow_downtime (false)
+#   -e reboot_allow_downtime=true          Old name of allow_downtime
 #   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
 #   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
 #   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)

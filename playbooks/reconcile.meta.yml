@@ -13,7 +13,7 @@ argument_specs:
       from before C(change_endpoint) or C(migrate_cni), also kube-proxy and the pod network.
     check_mode: Show what would be stored.
     one_stage: one plan, and then one module call that compares each object
-    examples: ansible-playbook quorum.kubeadm.reconcile -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.reconcile -i cluster
     options:
       nodes:
         description: The control plane whose settings are stored.

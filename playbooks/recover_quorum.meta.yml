@@ -9,11 +9,12 @@ argument_specs:
     short_description: Options of the recover_quorum playbook
     topic: Backup and recovery
     position: 4
+    guide: disaster-recovery.md#recover-quorum
     changes: Without the confirmation, it only starts static pods that an interrupted restart has stopped. With it, etcd and the control plane on one machine.
     check_mode: Same as a run without the confirmation.
     notes: >-
       If the run is interrupted, run the same command again to resume. Afterwards, join the other control planes again.
-    examples: ansible-playbook quorum.kubeadm.recover_quorum -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.recover_quorum -i cluster
     option_sets: [restore]
     options:
       survivor:

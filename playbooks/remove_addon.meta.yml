@@ -8,11 +8,12 @@ argument_specs:
     short_description: Options of the remove_addon playbook
     topic: Add-ons
     position: 1
+    guide: addons.md#remove-an-add-on
     changes: Only the add-on's objects.
     check_mode: Print what depends on the add-on, or what would be deleted and kept.
     notes: If the run is interrupted, run the same command again to resume.
     one_stage: one action, which plans before it deletes
-    examples: ansible-playbook quorum.kubeadm.remove_addon -i INVENTORY -e addon=metallb -e confirm=NAME
+    examples: ansible-playbook quorum.kubeadm.remove_addon -i cluster -e addon=metallb -e confirm=CLUSTER
     options:
       addon:
         description: The name of the add-on.

@@ -4,9 +4,9 @@
 # Changes: The removed machines, etcd membership and the load balancers.
 #   --check                               Print all findings and the plan
 #   -e nodes=cp2,cp3                      Exact inventory names of the machines, separated by commas (required)
-#   -e remove_confirm_even=true           Continue even if an even number of etcd voters remains (false)
-#   -e remove_confirm_no_tolerance=true   Continue even if etcd cannot tolerate another failure afterwards (false)
-#   -e remove_confirm_local_volumes=true  Continue even if node-local PersistentVolumes or the last copies in Ceph are left behind (false)
+#   -e remove_confirm_even=true           Continue even if an even number of etcd voters remains
+#   -e remove_confirm_no_tolerance=true   Continue even if etcd cannot tolerate another failure afterwards
+#   -e remove_confirm_local_volumes=true  Continue even if node-local PersistentVolumes or the last copies in Ceph are left behind
 #   -e drain_policy=POLICY                What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
 #   -e drain_seconds=SECONDS              Timeout for draining one node (300)
 #   -e drain_wait_seconds=SECONDS         Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)

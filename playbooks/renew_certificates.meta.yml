@@ -9,11 +9,12 @@ argument_specs:
     short_description: Options of the renew_certificates playbook
     topic: Certificates and keys
     position: 1
+    guide: certificates.md#renew-certificates
     changes: Certificates that are due, and components that still use older ones.
     check_mode: Print the plan.
     imports: [verify]
     changes_all_machines: true
-    examples: ansible-playbook quorum.kubeadm.renew_certificates -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.renew_certificates -i cluster
     option_sets: [serving]
     options:
       renew_within_days:

@@ -4,10 +4,10 @@
 # Changes: Certificates that are due, and components that still use older ones.
 #   --check                      Print the plan
 #   -e renew_within_days=DAYS    Renew certificates that expire within this many days (90)
-#   -e renew_all=true            Renew all certificates, due or not (false)
+#   -e renew_all=true            Renew all certificates, due or not
 #   -e renew_valid_days=DAYS     Lifetime of the new certificates, or 0 for kube_certificate_valid_days (0)
-#   -e allow_downtime=true       Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
-#   -e serving_deny_others=true  Deny kubelet serving certificate requests that do not match the inventory (false)
+#   -e allow_downtime=true       Accept API downtime on a cluster with one control plane, or two with stacked etcd
+#   -e serving_deny_others=true  Deny kubelet serving certificate requests that do not match the inventory
 # It also accepts the options of verify.
 # `make docs` generates this comment from renew_certificates.meta.yml.
 
@@ -171,4 +171,4 @@
     verify_running_version: true
 
 # Deprecated names that still work. `make docs` generates this comment too.
-#   -e renew_allow_downtime=true  Old name of allow_downtime (false)
+#   -e renew_allow_downtime=true  Old name of allow_downtime

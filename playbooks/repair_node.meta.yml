@@ -8,6 +8,7 @@ argument_specs:
     short_description: Options of the repair_node playbook
     topic: Backup and recovery
     position: 7
+    guide: diagnosis.md#light-repairs
     changes: >-
       Starts stopped services, restarts a hung containerd, kubelet or kube-proxy, turns forwarding back on, releases
       leaked pod addresses, and writes a broken manifest of the scheduler or controller manager again.
@@ -18,7 +19,7 @@ argument_specs:
     one_stage: one plan, and then one module call on each machine
     imports: [verify]
     changes_all_machines: true
-    examples: ansible-playbook quorum.kubeadm.repair_node -i INVENTORY -e nodes=w2
+    examples: ansible-playbook quorum.kubeadm.repair_node -i cluster -e nodes=w2
     unused_options:
       [addon_gate_seconds, addon_gates_skip, daemon_set_seconds, drain_policy, drain_seconds, drain_unmanaged, drain_wait_seconds,
        roll_after_tasks, roll_batch, roll_batches, roll_before_tasks, roll_drained_tasks, roll_only, roll_pools]

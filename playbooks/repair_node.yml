@@ -9,7 +9,7 @@
 #   -e nodes=w1,w2               Repair only these machines, separated by commas (all)
 #   -e repair_files=PATHS        Instead, undo manual changes to these files, separated by commas, and restart what reads them
 #   -e repair_source=HOST        Copy the files from this machine
-#   -e serving_deny_others=true  Deny kubelet serving certificate requests that do not match the inventory (false)
+#   -e serving_deny_others=true  Deny kubelet serving certificate requests that do not match the inventory
 # It also accepts the options of verify.
 # `make docs` generates this comment from repair_node.meta.yml.
 

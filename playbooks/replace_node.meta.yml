@@ -7,11 +7,12 @@ argument_specs:
     short_description: Options of the replace_node playbook
     topic: Add and remove machines
     position: 2
+    guide: nodes.md#replace-machines
     changes: The same as C(add_nodes) and C(remove_node), in whichever order is safer.
     check_mode: Print all findings and the plan.
     notes: If the new machine has a different name, remove the old one from the inventory afterwards.
     imports: [site, verify]
-    examples: ansible-playbook quorum.kubeadm.replace_node -i INVENTORY -e nodes=cp1
+    examples: ansible-playbook quorum.kubeadm.replace_node -i cluster -e nodes=cp1
     option_sets: [drain, gates]
     unused_options: [remove_confirm_even, remove_confirm_no_tolerance]
     options:
@@ -32,3 +33,4 @@ argument_specs:
         description: Continue even if node-local PersistentVolumes or the last copies in Ceph are left behind.
         type: bool
         default: false
+        skips_check: true

@@ -4,8 +4,8 @@
 #   --check                               Print all findings and the plan
 #   -e nodes=cp1                          The machine to replace (required)
 #   -e replacement=cp4                    The new machine, if it has a different name
-#   -e replace_anew=true                  Rebuild a machine that is still in service (false)
-#   -e remove_confirm_local_volumes=true  Continue even if node-local PersistentVolumes or the last copies in Ceph are left behind (false)
+#   -e replace_anew=true                  Rebuild a machine that is still in service
+#   -e remove_confirm_local_volumes=true  Continue even if node-local PersistentVolumes or the last copies in Ceph are left behind
 #   -e drain_policy=POLICY                What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
 #   -e drain_seconds=SECONDS              Timeout for draining one node (300)
 #   -e drain_wait_seconds=SECONDS         Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)

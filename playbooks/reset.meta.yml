@@ -8,12 +8,13 @@ argument_specs:
     short_description: Options of the reset playbook
     topic: Add and remove machines
     position: 6
+    guide: nodes.md#reset-machines
     changes: The hosts that you name, and the monitors if you reset all hosts.
     check_mode: Show what would be done.
     notes: >-
       It refuses to reset a host that is still a node or an etcd member of a running cluster; use C(remove_node)
       instead. You can always reset all hosts of a cluster together.
-    examples: ansible-playbook quorum.kubeadm.reset -i INVENTORY -e nodes=w1,w2 -e confirm=NAME
+    examples: ansible-playbook quorum.kubeadm.reset -i cluster -e nodes=w1,w2 -e confirm=CLUSTER
     options:
       nodes:
         description: Exact inventory names, separated by commas, or V(all) for the whole cluster.

@@ -5,7 +5,7 @@
 #   --check                         Show what would be done
 #   -e nodes=w1,w2                  Exact inventory names, separated by commas, or all for the whole cluster (required)
 #   -e confirm=CLUSTER              The cluster name, kube_cluster_name, as confirmation (required)
-#   -e reset_delete_data=true       Delete the etcd data instead of renaming it (false)
+#   -e reset_delete_data=true       Delete the etcd data instead of renaming it
 #   -e reset_cni_files=10-own.conf  Files in /etc/cni/net.d that a custom pod network created, separated by commas
 # It refuses to reset a host that is still a node or an etcd member of a running cluster; use remove_node instead. You can always
 # reset all hosts of a cluster together.

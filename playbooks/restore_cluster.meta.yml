@@ -9,12 +9,13 @@ argument_specs:
     short_description: Options of the restore_cluster playbook
     topic: Backup and recovery
     position: 5
+    guide: disaster-recovery.md#restore-all-control-planes
     changes: The fresh control planes and etcd machines, and then everything that C(site) changes.
     check_mode: Check the files and the machines, and print the plan.
     notes: >-
       If the run is interrupted, run the same command again to resume.
     imports: [site]
-    examples: ansible-playbook quorum.kubeadm.restore_cluster -i INVENTORY -e snapshot=PATH -e pki_archive=PATH
+    examples: ansible-playbook quorum.kubeadm.restore_cluster -i cluster -e snapshot=PATH -e pki_archive=PATH
     option_sets: [restore]
     options:
       snapshot:

@@ -8,12 +8,13 @@ argument_specs:
     short_description: Options of the restore_etcd playbook
     topic: Backup and recovery
     position: 3
+    guide: disaster-recovery.md#restore-a-snapshot
     changes: Nothing without the confirmation. With it, etcd and all control planes at once.
     check_mode: Same as a run without the confirmation.
     notes: >-
       Before anything is stopped, the snapshot is verified, copied to every member, and restored next to the current
       data. If the run is interrupted, run the same command again to resume.
-    examples: ansible-playbook quorum.kubeadm.restore_etcd -i INVENTORY -e snapshot=PATH
+    examples: ansible-playbook quorum.kubeadm.restore_etcd -i cluster -e snapshot=PATH
     option_sets: [restore, serving]
     options:
       snapshot:

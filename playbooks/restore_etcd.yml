@@ -9,7 +9,7 @@
 #   -e confirm=TEXT                 Confirmation text, printed by a run without this option
 #   -e restore_min_revision=N       Resume above this etcd revision, even if the clock suggests a lower one
 #   -e restore_ignore_keys=KEY,KEY  Restore even though these encryption keys are lost
-#   -e serving_deny_others=true     Deny kubelet serving certificate requests that do not match the inventory (false)
+#   -e serving_deny_others=true     Deny kubelet serving certificate requests that do not match the inventory
 # Before anything is stopped, the snapshot is verified, copied to every member, and restored next to the current data. If the run
 # is interrupted, run the same command again to resume.
 # `make docs` generates this comment from restore_etcd.meta.yml.

@@ -9,11 +9,12 @@ argument_specs:
     short_description: Options of the rolling_restart playbook
     topic: Upgrade and reconfigure
     position: 2
+    guide: upgrade.md#rolling-restart
     changes: Components that run with outdated settings. Every node, or every node that you name, is drained in turn.
     check_mode: Print all findings and the plan.
     imports: [verify]
     changes_all_machines: true
-    examples: ansible-playbook quorum.kubeadm.rolling_restart -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.rolling_restart -i cluster
     option_sets: [roll, drain, drain_aliases, gates, daemon_sets, upgrade, serving]
     options:
       nodes:

@@ -8,6 +8,7 @@ argument_specs:
     short_description: Options of the rotate_ca playbook
     topic: Certificates and keys
     position: 2
+    guide: ca-rotation.md
     changes: >-
       The CAs, certificates and kubeconfigs on every machine, and the CAs in the cluster. Control planes and etcd members
       restart one at a time in each stage, and so do the kubelets. No node is drained. A drop or an extension also restarts
@@ -17,8 +18,8 @@ argument_specs:
     imports: [backup_etcd, verify]
     changes_all_machines: true
     examples: |-
-      ansible-playbook quorum.kubeadm.rotate_ca -i INVENTORY
-      ansible-playbook quorum.kubeadm.rotate_ca -i INVENTORY -e rotate_drop=true
+      ansible-playbook quorum.kubeadm.rotate_ca -i cluster
+      ansible-playbook quorum.kubeadm.rotate_ca -i cluster -e rotate_drop=true
     options:
       rotate:
         description: What to rotate, separated by commas, from V(ca), V(front-proxy), V(etcd) and V(service-account).
@@ -42,6 +43,7 @@ argument_specs:
         description: Drop the old keys even if something depends on them.
         type: bool
         default: false
+        skips_check: true
       rotate_watch_minutes:
         description: A client blocks the drop if it has used an old certificate within this many minutes.
         type: int

@@ -7,13 +7,13 @@
 #   --check                          Print the plan, and what still depends on the old keys
 #   -e rotate=NAMES                  What to rotate, separated by commas, from ca, front-proxy, etcd and service-account (all)
 #   -e rotate_mode=MODE              extend reissues the CAs with their keys (rotate)
-#   -e rotate_drop=true              Stop trusting the old keys, unless something still depends on them (false)
-#   -e rotate_force=true             Drop the old keys even if something depends on them (false)
+#   -e rotate_drop=true              Stop trusting the old keys, unless something still depends on them
+#   -e rotate_force=true             Drop the old keys even if something depends on them
 #   -e rotate_watch_minutes=MINUTES  A client blocks the drop if it has used an old certificate within this many minutes (1440)
-#   -e rotate_rollback=true          Return to the old keys (false)
-#   -e rotate_token_secrets=true     Reissue the tokens in service account token Secrets (false)
+#   -e rotate_rollback=true          Return to the old keys
+#   -e rotate_token_secrets=true     Reissue the tokens in service account token Secrets
 #   -e rotate_leak_days=DAYS         After a leak, list the objects that were written in this many days (30)
-#   -e allow_downtime=true           Accept API downtime on a cluster with one control plane, or with fewer than three etcd members (false)
+#   -e allow_downtime=true           Accept API downtime on a cluster with one control plane, or with fewer than three etcd members
 #   -e roll_batch=N                  Number or percentage of kubelets that restart at a time, after the first one (20%)
 # It also accepts the options of verify. If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from rotate_ca.meta.yml.
@@ -322,5 +322,5 @@
       run_once: true
 
 # Deprecated names that still work. `make docs` generates this comment too.
-#   -e rotate_allow_downtime=true  Old name of allow_downtime (false)
+#   -e rotate_allow_downtime=true  Old name of allow_downtime
 #   -e rotate_batch=N              Old name of roll_batch (20%)

@@ -8,6 +8,7 @@ argument_specs:
     short_description: Options of the rotate_encryption_key playbook
     topic: Certificates and keys
     position: 5
+    guide: encryption.md#rotate-the-key
     changes: The encryption configuration on the control planes, and the encrypted data in etcd.
     check_mode: Print the key names and the steps.
     notes: >-
@@ -15,7 +16,7 @@ argument_specs:
       new rotation.
     imports: [verify]
     changes_all_machines: true
-    examples: ansible-playbook quorum.kubeadm.rotate_encryption_key -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.rotate_encryption_key -i cluster
     options:
       allow_downtime:
         aliases: [upgrade_allow_downtime]

@@ -3,7 +3,7 @@
 # key. The API servers restart one at a time.
 # Changes: The encryption configuration on the control planes, and the encrypted data in etcd.
 #   --check                 Print the key names and the steps
-#   -e allow_downtime=true  Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e allow_downtime=true  Accept API downtime on a cluster with one control plane, or two with stacked etcd
 # It also accepts the options of verify. If the run is interrupted, run the same command again to resume. On a cluster with a
 # single key, each run starts a new rotation.
 # `make docs` generates this comment from rotate_encryption_key.meta.yml.
@@ -174,4 +174,4 @@
             /etc/kubernetes/encryption/retired-*.yaml. Delete these files when you delete the last such snapshot.
 
 # Deprecated names that still work. `make docs` generates this comment too.
-#   -e upgrade_allow_downtime=true  Old name of allow_downtime (false)
+#   -e upgrade_allow_downtime=true  Old name of allow_downtime

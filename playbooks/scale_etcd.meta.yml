@@ -7,10 +7,11 @@ argument_specs:
     short_description: Options of the scale_etcd playbook
     topic: Add and remove machines
     position: 5
+    guide: nodes.md#external-etcd
     changes: Everything that C(site) changes, and the machines that leave.
     check_mode: Print all findings and the plan.
     imports: [site]
-    examples: ansible-playbook quorum.kubeadm.scale_etcd -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.scale_etcd -i cluster
     options:
       etcd_remove:
         description: >-

@@ -8,12 +8,13 @@ argument_specs:
     short_description: Options of the shutdown playbook
     topic: Reboot and power off
     position: 3
+    guide: maintenance.md#shut-down-a-cluster
     changes: Every machine is powered off.
     check_mode: Print all findings and the plan.
     imports: [backup_etcd]
     notes: To return the cluster to service, power on its machines and run C(startup).
     changes_all_machines: true
-    examples: ansible-playbook quorum.kubeadm.shutdown -i INVENTORY -e confirm=NAME
+    examples: ansible-playbook quorum.kubeadm.shutdown -i cluster -e confirm=CLUSTER
     option_sets: [gates]
     options:
       confirm:
@@ -24,10 +25,13 @@ argument_specs:
         description: Take a backup first, and stop if it fails.
         type: bool
         default: true
+        if_false: Power off without taking a backup first.
+        skips_check: true
       shutdown_skip_unreachable:
         description: Continue without the machines that do not respond.
         type: bool
         default: false
+        skips_check: true
       shutdown_timeout:
         description: How long a machine may take to stop.
         type: int

@@ -4,8 +4,8 @@
 # Changes: Every machine is powered off.
 #   --check                            Print all findings and the plan
 #   -e confirm=CLUSTER                 The cluster name, kube_cluster_name, as confirmation (required)
-#   -e shutdown_backup=false           Take a backup first, and stop if it fails (true)
-#   -e shutdown_skip_unreachable=true  Continue without the machines that do not respond (false)
+#   -e shutdown_backup=false           Power off without taking a backup first
+#   -e shutdown_skip_unreachable=true  Continue without the machines that do not respond
 #   -e shutdown_timeout=SECONDS        How long a machine may take to stop (600)
 #   -e addon_gate_seconds=SECONDS      How long to wait for the add-ons' gates, such as a healthy Ceph or a finished backup (3600)
 #   -e addon_gates_skip=rook-ceph      Ignore the gates of these add-ons, separated by commas

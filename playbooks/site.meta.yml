@@ -8,12 +8,13 @@ argument_specs:
     short_description: Options of the site playbook
     topic: Build and inspect
     position: 1
+    guide: install.md#build-the-cluster
     changes: >-
       Only what is missing, and the add-ons in C(kube_addons), which it updates and prunes. It never upgrades, removes or
       resets a node, and never restarts one that is in service.
     check_mode: Print all findings and the plan. If machines are new, the run ends there. Otherwise it also shows what would change.
     imports: [verify, monitoring]
-    examples: ansible-playbook quorum.kubeadm.site -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.site -i cluster
     option_sets: [serving]
     options:
       roll_batch:

@@ -6,7 +6,7 @@
 #   --check                        Print all findings and the plan. If machines are new, the run ends there. Otherwise it also shows what would change
 #   -e roll_batch=N                Number or percentage of workers that join in parallel (100)
 #   -e addon_wait_seconds=SECONDS  How long to wait for an add-on that makes no progress (600)
-#   -e serving_deny_others=true    Deny kubelet serving certificate requests that do not match the inventory (false)
+#   -e serving_deny_others=true    Deny kubelet serving certificate requests that do not match the inventory
 # It also accepts the options of verify.
 # `make docs` generates this comment from site.meta.yml.
 

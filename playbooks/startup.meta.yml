@@ -8,11 +8,12 @@ argument_specs:
     short_description: Options of the startup playbook
     topic: Reboot and power off
     position: 4
+    guide: maintenance.md#start-after-a-power-outage
     changes: The cordons and records that C(shutdown) has left.
     check_mode: Print all findings and the plan, without waiting.
     imports: [verify]
     one_stage: only uncordons, after its plan and its health checks
-    examples: ansible-playbook quorum.kubeadm.startup -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.startup -i cluster
     option_sets: [serving]
     options:
       startup_timeout:

@@ -4,7 +4,7 @@
 # Changes: The cordons and records that shutdown has left.
 #   --check                      Print all findings and the plan, without waiting
 #   -e startup_timeout=SECONDS   How long to wait for the machines to respond, and then again for them to become healthy (600)
-#   -e serving_deny_others=true  Deny kubelet serving certificate requests that do not match the inventory (false)
+#   -e serving_deny_others=true  Deny kubelet serving certificate requests that do not match the inventory
 # It also accepts the options of verify.
 # `make docs` generates this comment from startup.meta.yml.
 

@@ -8,10 +8,11 @@ argument_specs:
     short_description: Options of the status playbook
     topic: Build and inspect
     position: 8
+    guide: diagnosis.md#show-the-status
     changes: Nothing.
     one_stage: only reads
     without_run_lock: changes no cluster
-    examples: ansible-playbook quorum.kubeadm.status -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.status -i cluster
     options:
       output:
         description: Report format. V(json) prints one JSON document on a line that starts with C({"status":).

@@ -8,12 +8,13 @@ argument_specs:
     short_description: Options of the support_bundle playbook
     topic: Build and inspect
     position: 9
+    guide: diagnosis.md#collect-a-support-bundle
     changes: Nothing on the hosts. The archive is written on the controller.
     check_mode: Collect everything, but write no archive.
     one_stage: only reads
     without_run_lock: changes no cluster
     imports: [status]
-    examples: ansible-playbook quorum.kubeadm.support_bundle -i INVENTORY -e support_since=6h
+    examples: ansible-playbook quorum.kubeadm.support_bundle -i cluster -e support_since=6h
     options:
       support_since:
         description: Start of the time span, as an age such as V(30m), V(6h) or V(2d), or a time such as V(2026-01-31T12:00:00Z).

@@ -8,11 +8,12 @@ argument_specs:
     short_description: Options of the upgrade playbook
     topic: Upgrade and reconfigure
     position: 1
+    guide: upgrade.md
     changes: The versions of Kubernetes, stacked etcd, CoreDNS and kube-proxy.
     check_mode: Print all findings and the plan.
     imports: [verify]
     changes_all_machines: true
-    examples: ansible-playbook quorum.kubeadm.upgrade -i INVENTORY -e kube_version=VERSION
+    examples: ansible-playbook quorum.kubeadm.upgrade -i cluster -e kube_version=VERSION
     option_sets: [roll, drain, drain_aliases, gates, daemon_sets, upgrade, serving]
     unused_options: [restart_pods]
     options:
@@ -44,3 +45,4 @@ argument_specs:
         description: Continue even if an installed add-on does not support the target version.
         type: bool
         default: false
+        skips_check: true

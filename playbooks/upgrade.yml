@@ -8,8 +8,8 @@
 #   -e roll_until=HOST                        Stop after this node, and leave the rest unchanged
 #   -e roll_batch=N                           Number or percentage of workers to take out of service at a time (1)
 #   -e upgrade_stage_batch=N                  Number or percentage of workers that download the new software in parallel (10)
-#   -e allow_downtime=true                    Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
-#   -e upgrade_allow_unsupported_addons=true  Continue even if an installed add-on does not support the target version (false)
+#   -e allow_downtime=true                    Accept API downtime on a cluster with one control plane, or two with stacked etcd
+#   -e upgrade_allow_unsupported_addons=true  Continue even if an installed add-on does not support the target version
 #   -e roll_pools=ingress,general             Inventory groups to process in this order, separated by commas
 #   -e roll_only=ingress                      Change only the machines in these inventory groups, separated by commas (all)
 #   -e roll_batches=MAPPING                   Batch size of each inventory group, as a mapping
@@ -24,10 +24,10 @@
 #   -e addon_gates_skip=rook-ceph             Ignore the gates of these add-ons, separated by commas
 #   -e daemon_set_seconds=SECONDS             How long a node's DaemonSet pods may take to become Ready again (600)
 #   -e upgrade_worker_stable_seconds=SECONDS  How long a worker must stay healthy before the next one starts (5)
-#   -e upgrade_allow_deprecated_apis=true     Continue even if clients still use APIs that the target version removes (false)
+#   -e upgrade_allow_deprecated_apis=true     Continue even if clients still use APIs that the target version removes
 #   -e upgrade_record_directory=DIR           Directory on the controller for the record of the run (.upgrades next to the inventory)
 #   -e upgrade_availability_file=FILE         JSON output of an availability prober, to include in the record
-#   -e serving_deny_others=true               Deny kubelet serving certificate requests that do not match the inventory (false)
+#   -e serving_deny_others=true               Deny kubelet serving certificate requests that do not match the inventory
 # It also accepts the options of verify.
 # `make docs` generates this comment from upgrade.meta.yml.
 
@@ -174,7 +174,7 @@
 # Deprecated names that still work. `make docs` generates this comment too.
 #   -e upgrade_until=HOST                  Old name of roll_until
 #   -e upgrade_batch=N                     Old name of roll_batch (1)
-#   -e upgrade_allow_downtime=true         Old name of allow_downtime (false)
+#   -e upgrade_allow_downtime=true         Old name of allow_downtime
 #   -e upgrade_drain_policy=POLICY         Old name of drain_policy (fail)
 #   -e upgrade_drain_seconds=SECONDS       Old name of drain_seconds (300)
 #   -e upgrade_drain_wait_seconds=SECONDS  Old name of drain_wait_seconds (3600)

@@ -11,10 +11,11 @@ argument_specs:
     short_description: Options of the upgrade_cni playbook
     topic: Upgrade and reconfigure
     position: 4
+    guide: pod-network.md#upgrade-the-pod-network
     changes: The pod network.
     check_mode: Print the plan and validate the manifest.
     imports: [verify]
     changes_all_machines: true
-    examples: ansible-playbook quorum.kubeadm.upgrade_cni -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.upgrade_cni -i cluster
     option_sets: [probes]
     options: {}

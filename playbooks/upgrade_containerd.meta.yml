@@ -8,11 +8,12 @@ argument_specs:
     short_description: Options of the upgrade_containerd playbook
     topic: Upgrade and reconfigure
     position: 3
+    guide: upgrade.md#upgrade-containerd
     changes: The container runtime.
     check_mode: Print all findings and the plan.
     imports: [verify]
     changes_all_machines: true
-    examples: ansible-playbook quorum.kubeadm.upgrade_containerd -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.upgrade_containerd -i cluster
     option_sets: [roll, drain, drain_aliases, gates, daemon_sets, upgrade]
     unused_options: [restart_pods]
     options:

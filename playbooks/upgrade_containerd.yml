@@ -8,7 +8,7 @@
 #   -e nodes=cp1,w1                           Upgrade only these nodes, separated by commas (all)
 #   -e roll_until=HOST                        Stop after this node, and leave the rest unchanged
 #   -e roll_batch=N                           Number or percentage of workers to take out of service at a time (1)
-#   -e allow_downtime=true                    Accept API downtime on a cluster with one control plane, or two with stacked etcd (false)
+#   -e allow_downtime=true                    Accept API downtime on a cluster with one control plane, or two with stacked etcd
 #   -e roll_pools=ingress,general             Inventory groups to process in this order, separated by commas
 #   -e roll_only=ingress                      Change only the machines in these inventory groups, separated by commas (all)
 #   -e roll_batches=MAPPING                   Batch size of each inventory group, as a mapping
@@ -23,7 +23,7 @@
 #   -e addon_gates_skip=rook-ceph             Ignore the gates of these add-ons, separated by commas
 #   -e daemon_set_seconds=SECONDS             How long a node's DaemonSet pods may take to become Ready again (600)
 #   -e upgrade_worker_stable_seconds=SECONDS  How long a worker must stay healthy before the next one starts (5)
-#   -e upgrade_allow_deprecated_apis=true     Continue even if clients still use APIs that the target version removes (false)
+#   -e upgrade_allow_deprecated_apis=true     Continue even if clients still use APIs that the target version removes
 #   -e upgrade_record_directory=DIR           Directory on the controller for the record of the run (.upgrades next to the inventory)
 #   -e upgrade_availability_file=FILE         JSON output of an availability prober, to include in the record
 # It also accepts the options of verify.
@@ -91,7 +91,7 @@
 #   -e kube_bundle_containerd_version=VERSION  Old name of kube_containerd_version (from the inventory, or pinned)
 #   -e upgrade_until=HOST                      Old name of roll_until
 #   -e upgrade_batch=N                         Old name of roll_batch (1)
-#   -e upgrade_allow_downtime=true             Old name of allow_downtime (false)
+#   -e upgrade_allow_downtime=true             Old name of allow_downtime
 #   -e upgrade_drain_policy=POLICY             Old name of drain_policy (fail)
 #   -e upgrade_drain_seconds=SECONDS           Old name of drain_seconds (300)
 #   -e upgrade_drain_wait_seconds=SECONDS      Old name of drain_wait_seconds (3600)

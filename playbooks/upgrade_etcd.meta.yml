@@ -9,11 +9,12 @@ argument_specs:
     short_description: Options of the upgrade_etcd playbook
     topic: Upgrade and reconfigure
     position: 5
+    guide: upgrade.md#component-order
     changes: Members that run a different version.
     check_mode: Print all findings and the plan.
     imports: [verify]
     changes_all_machines: true
-    examples: ansible-playbook quorum.kubeadm.upgrade_etcd -i INVENTORY -e kube_version=VERSION
+    examples: ansible-playbook quorum.kubeadm.upgrade_etcd -i cluster -e kube_version=VERSION
     unused_options:
       [roll_pools, roll_batch, roll_batches, drain_policy, drain_seconds, drain_wait_seconds, drain_unmanaged, addon_gate_seconds,
        addon_gates_skip, daemon_set_seconds]

@@ -6,7 +6,7 @@
 #   -e kube_version=VERSION     Target Kubernetes version (from the inventory)
 #   -e nodes=etcd1              Upgrade only these members, separated by commas (all)
 #   -e roll_until=HOST          Stop after this member, and leave the rest unchanged
-#   -e allow_downtime=true      Accept API downtime with fewer than three members (false)
+#   -e allow_downtime=true      Accept API downtime with fewer than three members
 #   -e roll_only=zone_a         Upgrade only the members in these inventory groups, separated by commas (all)
 #   -e roll_before_tasks=FILE   Task files to run on each machine before it is taken out of service, separated by commas
 #   -e roll_drained_tasks=FILE  Task files to run on each machine while it is out of service, separated by commas
@@ -82,4 +82,4 @@
     verify_running_version: true
 
 # Deprecated names that still work. `make docs` generates this comment too.
-#   -e etcd_allow_downtime=true  Old name of allow_downtime (false)
+#   -e etcd_allow_downtime=true  Old name of allow_downtime

@@ -7,10 +7,11 @@ argument_specs:
     short_description: Options of the verify playbook
     topic: Build and inspect
     position: 3
+    guide: diagnosis.md#read-the-report
     changes: Nothing. Probe pods run briefly in a dedicated namespace.
     one_stage: only reads
     without_run_lock: changes no cluster
-    examples: ansible-playbook quorum.kubeadm.verify -i INVENTORY
+    examples: ansible-playbook quorum.kubeadm.verify -i cluster
     options:
       output:
         description: Report format. V(json) prints one JSON document on a line that starts with C({"verify":).
@@ -22,6 +23,8 @@ argument_specs:
           add-ons' proofs do not run.
         type: bool
         default: true
+        if_false: Start no probe pods, which skips the checks of DNS, pod-to-pod traffic and Services, and the add-ons' smoke tests.
+        skips_check: true
       verify_timeout:
         description: How long to wait for the cluster to settle. After nodes join a Cilium cluster, the default is 600.
         type: float

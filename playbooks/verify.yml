@@ -3,7 +3,7 @@
 # Changes: Nothing. Probe pods run briefly in a dedicated namespace.
 #   -e output=json                Report format (table)
 #   -e output_file=FILE           Also write the JSON document to this file on the controller
-#   -e verify_probe_pods=false    Start probe pods (true)
+#   -e verify_probe_pods=false    Start no probe pods, which skips the checks of DNS, pod-to-pod traffic and Services, and the add-ons' smoke tests
 #   -e verify_timeout=SECONDS     How long to wait for the cluster to settle (120)
 #   -e verify_sample=NODES        Number of nodes that get a probe pod (6)
 #   -e verify_pods_at_once=PODS   Number of probe pods that start or stop in parallel (6)

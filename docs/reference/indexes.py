@@ -3,10 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from itertools import groupby
 from pathlib import Path
 
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import catalog
 
 from . import playbooks
 from .source import ROOT, load, page, plugin_names, public, table
@@ -51,7 +50,7 @@ def directory_rows(parent: Path, purposes: Mapping[str, str], base: Path) -> lis
 def render_playbooks() -> str:
     directories = directory_rows(playbooks.FOLDER, load(SOURCE)["playbooks"], playbooks.FOLDER)
     lines = [GENERATED, PLAYBOOKS_INTRO, *table(("Directory", "Contents"), directories)]
-    for topic, names in groupby(playbooks.names(), key=lambda name: specs.entry(name)["topic"]):
+    for topic, names in catalog.names_by_topic().items():
         rows = [(f"[`{name}`]({name}.yml)", playbooks.playbook(name).title) for name in names]
         lines += [f"## {topic}\n", *table(("Playbook", "Purpose"), rows)]
     return page(lines)

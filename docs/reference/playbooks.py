@@ -2,87 +2,38 @@
 
 from __future__ import annotations
 
-import math
 import re
 import textwrap
-from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from functools import cache
-from itertools import groupby
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.catalog import (
+    Option,
+    Playbook,
+    describe_options,
+    names,
+    names_by_topic,
+    playbook,
+)
 
-from .source import ROOT, load, page, plain, table
+from .source import ROOT, page, table
+
+__all__ = ["FOLDER", "common_options", "names", "playbook", "render", "section", "with_usage_comment"]
 
 FOLDER = ROOT / "playbooks"
-# The headings of the page, in order. A playbook's specification names its topic.
-TOPICS = (
-    "Build and inspect",
-    "Add and remove machines",
-    "Upgrade and reconfigure",
-    "Reboot and power off",
-    "Certificates and keys",
-    "Backup and recovery",
-    "User access",
-    "Add-ons",
-    "Air-gapped installs",
-)
-# A playbook with a guide links to it, instead of repeating it in a description and notes.
-GUIDES = {
-    "init": "install.md#write-an-inventory",
-    "site": "install.md#build-the-cluster",
-    "adopt": "adopt.md",
-    "verify": "diagnosis.md#read-the-report",
-    "diff": "drift.md",
-    "certificates": "certificates.md#check-certificates",
-    "monitoring": "monitoring.md",
-    "drill": "drills.md",
-    "status": "diagnosis.md#show-the-status",
-    "support_bundle": "diagnosis.md#collect-a-support-bundle",
-    "add_nodes": "nodes.md#add-machines",
-    "replace_node": "nodes.md#replace-machines",
-    "move_node": "endpoint.md#change-a-nodes-address",
-    "remove_node": "nodes.md#remove-machines",
-    "scale_etcd": "nodes.md#external-etcd",
-    "reset": "nodes.md#reset-machines",
-    "upgrade": "upgrade.md",
-    "rolling_restart": "upgrade.md#rolling-restart",
-    "upgrade_containerd": "upgrade.md#upgrade-containerd",
-    "upgrade_etcd": "upgrade.md#component-order",
-    "upgrade_cni": "pod-network.md#upgrade-the-pod-network",
-    "migrate_cni": "pod-network.md#migrate-from-flannel-to-cilium",
-    "change_endpoint": "endpoint.md#change-the-api-endpoint",
-    "reboot": "maintenance.md#reboot-a-machine",
-    "maintain": "maintenance.md#run-your-own-maintenance",
-    "shutdown": "maintenance.md#shut-down-a-cluster",
-    "startup": "maintenance.md#start-after-a-power-outage",
-    "renew_certificates": "certificates.md#renew-certificates",
-    "rotate_ca": "ca-rotation.md",
-    "approve_serving_certificates": "certificates.md#kubelet-serving-certificates",
-    "enable_encryption": "encryption.md#enable-encryption-on-a-running-cluster",
-    "rotate_encryption_key": "encryption.md#rotate-the-key",
-    "free_etcd_space": "troubleshooting.md#no-space-in-etcd",
-    "backup_etcd": "backups.md",
-    "restore_etcd": "disaster-recovery.md#restore-a-snapshot",
-    "recover_quorum": "disaster-recovery.md#recover-quorum",
-    "restore_cluster": "disaster-recovery.md#restore-all-control-planes",
-    "repair_node": "diagnosis.md#light-repairs",
-    "kubeconfig": "teams.md#give-a-user-access",
-    "remove_addon": "addons.md#remove-an-add-on",
-    "bundle": "sources.md#air-gapped-bundle",
-}
 INTRO = """\
 # Playbooks
 
 ```sh
-ansible-playbook quorum.kubeadm.verify -i INVENTORY -e output=json
+ansible-playbook quorum.kubeadm.verify -i cluster -e output=json
 ```
 
 Every playbook runs like this, in a clone and with the installed collection. Separate the values of a list with commas.
 With `output=json`, a report is one line that starts with `{"PLAYBOOK":`. [How runs work](runs.md) explains the plan,
-`--check`, the run lock and resuming. Each playbook's file starts with a fuller description. A switch is shown with the
-value that changes its default.
+`--check`, the run lock and resuming. Each playbook's file starts with a fuller description.
 """
 OPTIONS_INTRO = """\
 ## Options
@@ -108,6 +59,10 @@ If an option is set under both names, an extra variable overrides the `vars` of 
 Different values at the same level are an error, with two exceptions: `upgrade_drain_*` always takes precedence, and
 `nodes` in a file yields to the old name.
 
+An option that turns off a safety check, such as `rotate_force` or `shutdown_backup=false`, gets a warning in every run
+that takes it from the inventory. The variables that the playbooks pass to their own roles and tasks are not options. A
+run is refused if the inventory or an `-e @file` sets one that would turn off a check.
+
 An unknown extra variable that looks like a selector, such as `rolling_restart -e node=w1`, is refused if
 ignoring it would run the playbook on every machine. It is accepted if the playbook's own selector is set too, or if it
 is in a file and the playbook has no selector. One that looks like a dry run, such as `-e dry_run=true`, is refused
@@ -126,78 +81,6 @@ COMMENT_WIDTH = 130
 # The document marker and the comment that directly follows it.
 OLD_NAMES = "# Deprecated names that still work. `make docs` generates this comment too."
 USAGE_COMMENT = re.compile(r"\A---\n(?:#.*\n)*\n?")
-
-
-@dataclass(frozen=True)
-class Option:
-    """A playbook option. `text` and `default` are Markdown, and `default` is "" if there is none."""
-
-    name: str
-    value: str
-    text: str
-    default: str = ""
-    is_required: bool = False
-    # The current name, if this is an alias.
-    alias_of: str = ""
-
-
-@dataclass(frozen=True)
-class Playbook:
-    """A public playbook. `check` says what --check does, and `includes` names the playbooks that it imports."""
-
-    name: str
-    title: str
-    summary: str
-    changes: str
-    check: str
-    notes: str
-    command: str
-    options: tuple[Option, ...]
-    includes: tuple[str, ...]
-
-    @property
-    def needs_inventory(self) -> bool:
-        return " -i " in self.command
-
-
-def names() -> list[str]:
-    """Return the public playbooks in page order. Within a topic, those without a position come last."""
-
-    def place(name: str) -> tuple[int, float]:
-        return TOPICS.index(specs.entry(name)["topic"]), specs.entry(name).get("position", math.inf)
-
-    return sorted(specs.public_playbooks(), key=place)
-
-
-def _options(declared: Mapping[str, Any]) -> Iterator[Option]:
-    aliases = []
-    for name, option in declared.items():
-        literal = f"`{str(option['default']).lower()}`" if "default" in option else ""
-        default = plain(option.get("default_text")) or literal
-        # A flag is shown with the value that changes something.
-        value = str(not option["default"]).lower() if option["type"] == "bool" else option["metavar"]
-        yield Option(name, value, plain(option["description"]), default, option.get("required", False))
-        aliases += [
-            Option(alias, value, f"Old name of `{name}`.", default, option.get("required", False), alias_of=name)
-            for alias in option.get("aliases", ())
-        ]
-    yield from aliases
-
-
-@cache
-def playbook(name: str) -> Playbook:
-    document, entry = load(FOLDER / f"{name}.meta.yml"), specs.entry(name)
-    return Playbook(
-        name=name,
-        title=document["short_description"],
-        summary=plain(document["description"]),
-        changes=plain(entry["changes"]),
-        check=plain(entry.get("check_mode")),
-        notes=plain(entry.get("notes")),
-        command=entry["examples"],
-        options=tuple(_options(specs.own_options(name))),
-        includes=tuple(entry.get("imports", ())),
-    )
 
 
 def _also_accepts(one: Playbook) -> str:
@@ -220,8 +103,7 @@ def _option_table(options: Iterable[Option]) -> list[str]:
 def _default(option: Option) -> str:
     if option.is_required:
         return " (**required**)"
-    is_switch = {option.value, option.default.strip("`")} == {"true", "false"}
-    return f" (default: {option.default})" if option.default and not is_switch else ""
+    return f" (default: {option.default})" if option.default and not option.is_switch else ""
 
 
 def _option_list(options: Iterable[Option]) -> list[str]:
@@ -235,7 +117,7 @@ def _option_list(options: Iterable[Option]) -> list[str]:
 
 def common_options() -> list[str]:
     """Return the table of the options that several playbooks share."""
-    return _option_table(_options(specs.option_sets()["common"]["options"]))
+    return _option_table(describe_options(specs.option_sets()["common"]["options"]))
 
 
 def _documented_sets() -> dict[str, Mapping[str, Any]]:
@@ -270,9 +152,9 @@ def _listed(one: Playbook) -> list[Option]:
 @cache
 def _homes() -> dict[Option, str]:
     """Map each option to the address of the one table that describes it. Other playbooks link there."""
-    homes = dict.fromkeys(_options(specs.option_sets()["common"]["options"]), SHARED_TABLE)
+    homes = dict.fromkeys(describe_options(specs.option_sets()["common"]["options"]), SHARED_TABLE)
     for option_set in _documented_sets().values():
-        homes |= dict.fromkeys(_options(option_set["options"]), _anchor(option_set["title"]))
+        homes |= dict.fromkeys(describe_options(option_set["options"]), _anchor(option_set["title"]))
     for name in names():
         for option in _listed(playbook(name)):
             homes.setdefault(option, _anchor(name))
@@ -308,23 +190,22 @@ def section(one: Playbook) -> list[str]:
     accepts = f"Also accepts: {', '.join(shared)}." if shared else ""
     return [
         f"### {one.name}\n",
-        f"[{one.title}]({GUIDES[one.name]}).\n" if one.name in GUIDES else f"{one.summary}\n",
+        f"[{one.title}]({one.guide}).\n" if one.guide else f"{one.summary}\n",
         "" if one.needs_inventory else f"```sh\n{one.command}\n```\n",
         f"**Changes:** {one.changes}\n",
         *_option_list(option for option in _listed(one) if option not in elsewhere),
         f"{accepts} {_old_names(one)}".strip() + "\n",
-        "" if one.name in GUIDES else f"{one.notes}\n",
+        "" if one.guide else f"{one.notes}\n",
     ]
 
 
 def _set_section(option_set: Mapping[str, Any]) -> list[str]:
-    return [f"### {option_set['title']}\n", *_option_list(_options(option_set["options"]))]
+    return [f"### {option_set['title']}\n", *_option_list(describe_options(option_set["options"]))]
 
 
 def render() -> str:
-    topics = {topic: list(members) for topic, members in groupby(names(), key=lambda name: specs.entry(name)["topic"])}
     lines = [INTRO]
-    for topic, members in topics.items():
+    for topic, members in names_by_topic().items():
         lines.append(f"\n## {topic}\n")
         for name in members:
             lines += section(playbook(name))
@@ -366,9 +247,10 @@ def old_names_comment(one: Playbook) -> str:
 def _option_usage(options: Iterable[Option]) -> dict[str, str]:
     usage = {}
     for option in options:
-        default = "required" if option.is_required else option.default
+        default = "" if option.is_switch else option.default
+        remark = "required" if option.is_required else default
         sentence = option.text.split(". ")[0].rstrip(".")
-        usage[f"-e {option.name}={option.value}"] = f"{sentence} ({default})" if default else sentence
+        usage[f"-e {option.name}={option.value}"] = f"{sentence} ({remark})" if remark else sentence
     return usage
 
 

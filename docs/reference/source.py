@@ -88,6 +88,12 @@ def set_by_plays() -> frozenset[str]:
 
 
 @cache
+def set_by_roles() -> frozenset[str]:
+    """Return every variable that a role passes to its own task files or to another role."""
+    return frozenset(name for path in (ROOT / "roles").glob("*/tasks/*.yml") for name in assigned(load(path)))
+
+
+@cache
 def documentation(kind: str, name: str) -> Mapping[str, Any]:
     """Return a plugin's DOCUMENTATION without importing it. kind is its folder in plugins/."""
     if kind == "filter":

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from fnmatch import fnmatchcase
 from typing import Any
 
-from .source import INTERNAL, ROOT, load, page, plain, public, set_by_plays, table
+from .source import INTERNAL, ROOT, load, page, plain, public, set_by_plays, set_by_roles, table
 
 SHARED = "kube_inputs"
 # The page order puts cluster-wide settings first.
@@ -48,9 +48,10 @@ RUN_OPTIONS = {
     "kube_cni_client_rate",
     "kube_cni_client_seconds",
 }
-# The page describes these defaults, which are Jinja expressions, in words.
+# The page describes these defaults in words, because they are Jinja expressions or stand for another value.
 DERIVED = {
     "kube_control_plane_endpoint": "`kube_vip` and `kube_api_port`",
+    "kube_control_plane_toleration_seconds": "`0`, which means 45 in a new cluster",
     "kube_kubeconfig": "`.kube/config` in the inventory directory, or `.kube/prod.config` next to `prod.yml`",
     "kube_node_ip": "`ansible_host`, or detected",
     "kube_proxy": "`true`, except with Cilium",
@@ -260,7 +261,7 @@ def is_for_users(name: str, option: Mapping[str, Any]) -> bool:
     if name in USERS_TOO or name in PLAYS_ONLY:
         return name in USERS_TOO
     is_set_by_playbooks = plain(option.get("description")).startswith("Set by the play")
-    return not (name in set_by_plays() or is_set_by_playbooks or option.get("required"))
+    return not (name in set_by_plays() | set_by_roles() or is_set_by_playbooks or option.get("required"))
 
 
 def shown(option: Mapping[str, Any]) -> str:

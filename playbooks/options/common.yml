@@ -15,11 +15,13 @@ options:
     type: str
     metavar: CLUSTER
     source: command_line
+    skips_check: true
   allow_downtime:
     description: Accept API downtime on a cluster with one control plane, or two with stacked etcd.
     type: bool
     default: false
     source: extra_vars
+    skips_check: true
   roll_batch:
     description: Number or percentage of workers to take out of service at a time.
     type: raw

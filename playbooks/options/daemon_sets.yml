@@ -8,3 +8,4 @@ options:
     default: 600
     minimum: 0
     metavar: SECONDS
+    skips_check: [0]

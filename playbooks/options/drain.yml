@@ -9,6 +9,7 @@ options:
     default: fail
     choices: [fail, wait, force]
     metavar: POLICY
+    skips_check: [force]
   drain_seconds:
     description: Timeout for draining one node.
     type: int
@@ -28,3 +29,4 @@ options:
     default: fail
     choices: [fail, delete]
     metavar: delete
+    skips_check: [delete]

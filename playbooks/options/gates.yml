@@ -13,3 +13,4 @@ options:
     type: list
     elements: str
     metavar: rook-ceph
+    skips_check: true

@@ -11,3 +11,4 @@ options:
     type: list
     elements: str
     metavar: KEY,KEY
+    skips_check: true

@@ -12,6 +12,7 @@ options:
     description: Continue even if clients still use APIs that the target version removes.
     type: bool
     default: false
+    skips_check: true
   upgrade_record_directory:
     description: Directory on the controller for the record of the run.
     type: path

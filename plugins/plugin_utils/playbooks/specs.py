@@ -14,7 +14,7 @@ In the entry:
 - `unused_options`, for the tests: options that a shared task file reads, but that have no effect in this playbook.
 - `one_stage`, for the tests: why no later stage can refuse what the plan has accepted.
 - `without_run_lock`, for the tests: why the playbook does not take the run lock.
-- `topic`, `position`, `changes`, `check_mode` and `notes`, for the docs.
+- `topic`, `position`, `changes`, `check_mode`, `notes` and `guide`, for the docs and `help`.
 
 In an option:
 
@@ -22,7 +22,8 @@ In an option:
 - `selects`: see SELECTOR_VALUES.
 - `source`: see option_values.SOURCES.
 - `alias_wins`: true if an alias takes precedence over the option's name. Every name in `aliases` is deprecated.
-- `metavar` and `default_text`, for the docs.
+- `skips_check`: true if any value but the default turns off a safety check, or a list of the values that do.
+- `metavar` and `default_text`, for the docs and `help`. A switch that is true by default also needs `if_false`.
 
 An option with the name of a shared one inherits its specification, and lists only what differs.
 """
@@ -50,9 +51,13 @@ def public_playbooks() -> list[str]:
 
 
 @cache
+def document(playbook: str) -> dict[str, Any]:
+    return dict(yaml_load((PLAYBOOKS / f"{playbook}{SUFFIX}").read_text(encoding="utf-8")))
+
+
+@cache
 def entry(playbook: str) -> dict[str, Any]:
-    document = yaml_load((PLAYBOOKS / f"{playbook}{SUFFIX}").read_text(encoding="utf-8"))
-    return dict(document["argument_specs"][playbook])
+    return dict(document(playbook)["argument_specs"][playbook])
 
 
 @cache

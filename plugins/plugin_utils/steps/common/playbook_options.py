@@ -53,6 +53,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.ignored_v
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.inventory_files import check_inventory_files
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.misread_values import check_misread_values
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.option_values import OptionVariables
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.safety_switches import check_safety_switches
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.unknown_options import UnknownOptions, own_words
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.cluster_wide import check_cluster_wide
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.role_arguments import all_options
@@ -161,6 +162,8 @@ class Step(StepAction):
             self.messages.warning(text)
         check_values(playbook, given, len(hosts))
         options.check_conflicts()
+        for text in check_safety_switches(playbook, options.task, given):
+            self.messages.warning(text)
         inventory_names = {*variables["groups"], *variables["groups"]["all"]}
         words = own_words(context.CLIARGS.get("args") or (), given) if extra.typed else set()
         unknown = UnknownOptions(playbook, extra, {*all_options(), *VARIABLES}, inventory_names, words)
