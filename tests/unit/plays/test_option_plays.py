@@ -34,6 +34,14 @@ def test_the_inventory_sets_only_the_old_names(tmp_path: Path) -> None:
     assert "WARNING" not in plays.output
 
 
+def test_the_inventory_cannot_turn_off_the_quorum_check(tmp_path: Path) -> None:
+    plays = serving(tmp_path)
+    plays.variables = {"etcd_stop_enforced": False}
+    assert plays.play("rolling_restart") != 0
+    assert "etcd_stop_enforced in the inventory" in " ".join(plays.output.split())
+    assert not plays.calls
+
+
 def test_the_vars_of_an_import_and_extra_variables_override_the_inventory(tmp_path: Path) -> None:
     plays = serving(tmp_path)
     plays.variables = {"nodes": "cp1", "reboot_hosts": "cp2", "reboot_allow_downtime": False, "reboot_batch": 3}
