@@ -21,7 +21,6 @@ from ansible_collections.quorum.kubeadm.plugins.action.ca_rotation_host import i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import leak, slots
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.facts import RotationRequest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan import (
-    PREFIX,
     plan_rotation,
     plan_shut_out,
 )
@@ -243,7 +242,7 @@ class World:
         assert not plan.is_refused, plan.findings
 
         def hosts(group):
-            return [self.machines[one["name"]] for one in plan.members() if PREFIX + group in one["groups"]]
+            return [self.machines[one["name"]] for one in plan.members() if f"kube_rotate_{group}" in one["groups"]]
 
         if plan.values["holders"]:
             self.keyring = keys_of({"roles": self.roles, "plan": plan.values}, self.hostvars())

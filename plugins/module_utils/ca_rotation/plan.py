@@ -42,9 +42,41 @@ from .record import (
 )
 from .slots import ADMIN_CONF, KUBELET, PARTS, restarted_pods, slots_of
 
-PREFIX = "kube_rotate_"
 # The playbook makes three passes over the hosts. A rollback and an extension reuse them.
 PASS_OF = {TRUST: TRUST, UNSIGN: TRUST, SIGN: SIGN, DROP: DROP, UNTRUST: DROP, EXTEND: DROP}
+# phases/rotate_ca_stage.yml is imported once for each pass, so each of its plays has one group in each pass.
+PASS_GROUPS = {
+    TRUST: {
+        LOAD_BALANCER: "kube_rotate_trust_load_balancer",
+        LOCAL_PROXY: "kube_rotate_trust_local_proxy",
+        MONITOR: "kube_rotate_trust_monitor",
+        ETCD: "kube_rotate_trust_etcd",
+        CONTROL_PLANE: "kube_rotate_trust_control_plane",
+        KUBELET: "kube_rotate_trust_kubelet",
+        "api": "kube_rotate_trust_api",
+        "all": "kube_rotate_trust_all",
+    },
+    SIGN: {
+        LOAD_BALANCER: "kube_rotate_sign_load_balancer",
+        LOCAL_PROXY: "kube_rotate_sign_local_proxy",
+        MONITOR: "kube_rotate_sign_monitor",
+        ETCD: "kube_rotate_sign_etcd",
+        CONTROL_PLANE: "kube_rotate_sign_control_plane",
+        KUBELET: "kube_rotate_sign_kubelet",
+        "api": "kube_rotate_sign_api",
+        "all": "kube_rotate_sign_all",
+    },
+    DROP: {
+        LOAD_BALANCER: "kube_rotate_drop_load_balancer",
+        LOCAL_PROXY: "kube_rotate_drop_local_proxy",
+        MONITOR: "kube_rotate_drop_monitor",
+        ETCD: "kube_rotate_drop_etcd",
+        CONTROL_PLANE: "kube_rotate_drop_control_plane",
+        KUBELET: "kube_rotate_drop_kubelet",
+        "api": "kube_rotate_drop_api",
+        "all": "kube_rotate_drop_all",
+    },
+}
 GOALS = {
     TRUST: "Trust the old and the new keys",
     SIGN: "Sign with the new keys, and replace every certificate and pod token",
@@ -234,31 +266,31 @@ class _Planner:
         everyone = [machine.name for machine in self.facts.machines if machine.files]
         planes = [machine.name for machine in self.facts.having(CONTROL_PLANE)]
         groups = {
-            "all": everyone,
-            "prepare": everyone if self.stages else [],
-            "leak": planes if self.mode == LEAK and self.stages and self.finishes else [],
-            "finish": everyone if self.finishes else [],
+            "kube_rotate_all": everyone,
+            "kube_rotate_prepare": everyone if self.stages else [],
+            "kube_rotate_leak": planes if self.mode == LEAK and self.stages and self.finishes else [],
+            "kube_rotate_finish": everyone if self.finishes else [],
             # The backup at the start is skipped if every minute counts. The one at the end has the new keys.
-            "backup_first": planes if self.starts and self.mode == ROTATE else [],
-            "backup_last": planes if self._ends_with_backup() else [],
+            "kube_rotate_backup_first": planes if self.starts and self.mode == ROTATE else [],
+            "kube_rotate_backup_last": planes if self._ends_with_backup() else [],
         }
         for stage in self.stages:
-            name = PASS_OF[stage]
-            groups |= {f"{name}_{part}": self.pending(stage, part) for part in PARTS}
+            group_of = PASS_GROUPS[PASS_OF[stage]]
+            groups |= {group_of[part]: self.pending(stage, part) for part in PARTS}
             # There is a proxy on every node, so they reload in batches.
-            haproxies = groups[f"{name}_{LOAD_BALANCER}"]
-            groups[f"{name}_{LOAD_BALANCER}"], groups[f"{name}_{LOCAL_PROXY}"] = self._split_off_proxies(haproxies)
-            groups |= {f"{name}_api": [self.facts.api_host], f"{name}_all": everyone}
+            haproxies = groups[group_of[LOAD_BALANCER]]
+            groups[group_of[LOAD_BALANCER]], groups[group_of[LOCAL_PROXY]] = self._split_off_proxies(haproxies)
+            groups |= {group_of["api"]: [self.facts.api_host], group_of["all"]: everyone}
         # A kubelet with an expired certificate exits, and would not start the static pods.
         kubelets = self.pending(self.stages[0], KUBELET) if self.stages else []
-        groups["revive"] = [name for name in kubelets if self.outage or name in self.expired]
-        groups["outage"] = planes if self.outage else []
+        groups["kube_rotate_revive"] = [name for name in kubelets if self.outage or name in self.expired]
+        groups["kube_rotate_outage"] = planes if self.outage else []
         if self.files_only and self.stages:
-            name = PASS_OF[self.stages[0]]
-            groups["files"] = [*groups.pop(f"{name}_{ETCD}"), *groups.pop(f"{name}_{CONTROL_PLANE}")]
-            groups |= {f"{name}_{part}": [] for part in (KUBELET, "api", "all")}
+            group_of = PASS_GROUPS[PASS_OF[self.stages[0]]]
+            groups["kube_rotate_files"] = [*groups.pop(group_of[ETCD]), *groups.pop(group_of[CONTROL_PLANE])]
+            groups |= {group_of[part]: [] for part in (KUBELET, "api", "all")}
         position = {machine.name: number for number, machine in enumerate(self.machines)}
-        return {f"{PREFIX}{name}": sorted(hosts, key=position.__getitem__) for name, hosts in groups.items() if hosts}
+        return {name: sorted(hosts, key=position.__getitem__) for name, hosts in groups.items() if hosts}
 
     def _split_off_proxies(self, hosts: list[str]) -> tuple[list[str], list[str]]:
         proxies = {machine.name for machine in self.facts.having(LOCAL_PROXY)}
@@ -388,7 +420,7 @@ def plan_shut_out(facts: RotationFacts, request: RotationRequest, new_group: str
         return OperationPlan()
     names = [plane.name for plane in planes]
     lines, values = [SHUT_OUT.format(hosts=", ".join(names))], {"group": facts.leak_group or new_group}
-    return OperationPlan((), lines, {f"{PREFIX}shut_out": names}, values=values)
+    return OperationPlan((), lines, {"kube_rotate_shut_out": names}, values=values)
 
 
 def plan_rotation(facts: RotationFacts, request: RotationRequest) -> OperationPlan:

@@ -32,8 +32,6 @@ from .facts import (
 from .names import ADMIN_CONFS, KUBELET_CONF
 from .references import hosts_of, retired_addresses
 
-PREFIX = "kube_endpoint_"
-
 
 def _is_previous(target: Endpoint, previous: Endpoint) -> bool:
     """With local proxies, only the names of an endpoint that kube_lb does not serve are known."""
@@ -188,11 +186,11 @@ class _Work:
         """The hosts of the plays that both a switch and a retirement run."""
         everything = [machine.name for machine in self.facts.machines]
         return {
-            "checked": everything[:1],
-            "all": everything,
-            "certificate": certificates,
-            "balancer": self.haproxies,
-            "api": [machine.name for machine in self.facts.with_role(CONTROL_PLANE)],
+            "kube_endpoint_checked": everything[:1],
+            "kube_endpoint_all": everything,
+            "kube_endpoint_certificate": certificates,
+            "kube_endpoint_balancer": self.haproxies,
+            "kube_endpoint_api": [machine.name for machine in self.facts.with_role(CONTROL_PLANE)],
         }
 
     def values(self) -> dict[str, Any]:
@@ -255,10 +253,10 @@ def _plan_switch(work: _Work) -> OperationPlan:
     }
     groups = {
         **work.groups(work.certificates(work.kept_names, ())),
-        "node": [machine.name for machine in facts.nodes],
-        "kubelet": work.kubelets,
-        "switched": [machine.name for machine in facts.machines],
-        "guard": [machine.name for machine in facts.with_role(CONTROL_PLANE) if work.moves_proxies],
+        "kube_endpoint_node": [machine.name for machine in facts.nodes],
+        "kube_endpoint_kubelet": work.kubelets,
+        "kube_endpoint_switched": [machine.name for machine in facts.machines],
+        "kube_endpoint_guard": [machine.name for machine in facts.with_role(CONTROL_PLANE) if work.moves_proxies],
     }
     title = f"Change the API endpoint from {change.previous.shown} to {change.target.shown}:"
     lines = summary if is_done else _numbered(title, steps or ["Wait for the rollouts of the interrupted run"])
@@ -285,8 +283,8 @@ def _plan_retirement(work: _Work) -> OperationPlan:
     certificates = work.certificates(wanted, dropped)
     groups = {
         **work.groups(certificates),
-        "stop_keepalived": [*work.former_balancers, *leaving],
-        "stop_haproxy": [*work.unused_haproxies, *leaving],
+        "kube_endpoint_stop_keepalived": [*work.former_balancers, *leaving],
+        "kube_endpoint_stop_haproxy": [*work.unused_haproxies, *leaving],
     }
     steps = []
     if certificates:
@@ -313,7 +311,6 @@ def _is_switched(work: _Work) -> bool:
 
 
 def plan_endpoint(facts: EndpointFacts, request: EndpointRequest) -> OperationPlan:
-    """The names of the plan's groups lack PREFIX."""
     if findings := [*checks.check_request(facts, request.target), *checks.check_machines(facts)]:
         return OperationPlan(findings)
     change = choose_change(facts, request)

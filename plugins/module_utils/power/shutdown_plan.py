@@ -25,12 +25,17 @@ from .record import SHUTDOWN
 
 # Each machine goes down with the first of these roles that it has, or else with the workers. Monitors go early,
 # so that they do not page for every machine.
-LATER = {CONTROL_PLANE: "control_plane", ETCD: "etcd", BALANCER: "load_balancer"}
+LATER = {
+    CONTROL_PLANE: "kube_shutdown_control_plane",
+    ETCD: "kube_shutdown_etcd",
+    BALANCER: "kube_shutdown_load_balancer",
+}
+# The group of each wave, and what the plan calls its machines.
 WAVES = {
-    "worker": "workers and monitors",
-    "control_plane": "control planes",
-    "etcd": "etcd machines",
-    "load_balancer": "load balancers",
+    "kube_shutdown_worker": "workers and monitors",
+    "kube_shutdown_control_plane": "control planes",
+    "kube_shutdown_etcd": "etcd machines",
+    "kube_shutdown_load_balancer": "load balancers",
 }
 
 
@@ -43,7 +48,7 @@ class ShutdownRequest:
 
 
 def wave_of(machine: PoweredMachine) -> str:
-    return next((wave for role, wave in LATER.items() if role in machine.roles), "worker")
+    return next((wave for role, wave in LATER.items() if role in machine.roles), "kube_shutdown_worker")
 
 
 def first_expiry(cluster: PoweredCluster) -> datetime | None:
@@ -148,7 +153,7 @@ def plan_shutdown(cluster: PoweredCluster, request: ShutdownRequest) -> Operatio
     groups = {
         "kube_shutdown": [machine.name for machine in machines],
         "kube_shutdown_cordon": cordon,
-        **{f"kube_shutdown_{wave}": names for wave, names in waves.items()},
+        **waves,
     }
     return OperationPlan(
         [*sorted(findings), *cluster.workloads.gates, *cluster.workloads.webhooks],

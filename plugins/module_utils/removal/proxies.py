@@ -14,7 +14,7 @@ from ..operation.plan import OperationPlan
 from ..operation.proxy_update import plan_proxy_update
 from .machines import ALIVE, STAYING
 from .request import RemovalRequest, joins_first, reachable_hosts
-from .steps import GROUP, MIDDLE
+from .steps import MIDDLE, TURN_GROUPS
 
 READ_GROUP = "kube_removal_proxy_nodes"
 
@@ -62,8 +62,8 @@ def plan_proxies(
     update = plan_proxy_update(nodes, facts)
     groups: dict[str, Sequence[str]] = {}
     if turn:
-        groups[GROUP.format(turn=turn, part="proxies")] = update.hosts
-        groups[GROUP.format(turn=turn, part="api_server")] = list(serving)
+        groups[TURN_GROUPS[turn]["proxies"]] = update.hosts
+        groups[TURN_GROUPS[turn]["api_server"]] = list(serving)
     lines = [f"Local proxies to update: {len(update.hosts)} of {len(nodes)}."]
     values = {
         "missed": list(update.missed),

@@ -15,7 +15,7 @@ from ..cluster.scope import staying_scope
 from ..firewall.packet_filter import parse_filter
 from .machines import STAYING
 from .plan import RemovalInputs, RemovalPlan
-from .steps import FIRST, GROUP, JOIN_GROUP, LAST, VERIFY_GROUP
+from .steps import FIRST, JOIN_GROUP, LAST, TURN_GROUPS, VERIFY_GROUP
 
 
 @dataclass(frozen=True)
@@ -41,7 +41,7 @@ class RemovalSchedule:
             "restarting": [
                 entry["name"]
                 for entry in planned["groups"]
-                if GROUP.format(turn=self.plan.turn, part="outdated") in entry["groups"]
+                if TURN_GROUPS[self.plan.turn]["outdated"] in entry["groups"]
             ],
             "removed_before_join": self._removed_before_join,
             "removed_before_prepare": self._removed_before_join if self.plan.turn == FIRST else "",
@@ -102,12 +102,12 @@ class RemovalSchedule:
             "kube_removal_filters": self._filtered_hosts(),
         }
         if replacement:
-            wiped_first = hosts_in(GROUP.format(turn=FIRST, part="reset"))
+            wiped_first = hosts_in(TURN_GROUPS[FIRST]["reset"])
             needs_software, balancers = self._hosts_with(CONTROL_PLANE, WORKER, ETCD), self._hosts_with(LB)
             groups |= {
                 **join_checks,
                 "kube_replace_fetch": [name for name in wiped_first if name in needs_software],
-                "kube_replace_silence": [] if turn == FIRST else hosts_in(GROUP.format(turn=turn, part="through")),
+                "kube_replace_silence": [] if turn == FIRST else hosts_in(TURN_GROUPS[turn]["through"]),
                 "kube_replace_balancers": [name for name in hosts_in(VERIFY_GROUP) if name in balancers],
             }
         return [*planned, *entries(groups)]

@@ -20,7 +20,42 @@ from .request import RemovalRequest, joins_first, reachable_hosts
 
 # When the old machine is removed: immediately, after the replacement has been prepared, or after it has joined.
 FIRST, MIDDLE, LAST = "first", "middle", "last"
-GROUP = "kube_removal_{turn}_{part}"
+# phases/removal.yml is imported once for each turn, so each of its plays has one group in each turn.
+TURN_GROUPS = {
+    FIRST: {
+        "drain": "kube_removal_first_drain",
+        "api_server": "kube_removal_first_api_server",
+        "proxies": "kube_removal_first_proxies",
+        "member": "kube_removal_first_member",
+        "balancer": "kube_removal_first_balancer",
+        "through": "kube_removal_first_through",
+        "reset": "kube_removal_first_reset",
+        "rewrite": "kube_removal_first_rewrite",
+        "outdated": "kube_removal_first_outdated",
+    },
+    MIDDLE: {
+        "drain": "kube_removal_middle_drain",
+        "api_server": "kube_removal_middle_api_server",
+        "proxies": "kube_removal_middle_proxies",
+        "member": "kube_removal_middle_member",
+        "balancer": "kube_removal_middle_balancer",
+        "through": "kube_removal_middle_through",
+        "reset": "kube_removal_middle_reset",
+        "rewrite": "kube_removal_middle_rewrite",
+        "outdated": "kube_removal_middle_outdated",
+    },
+    LAST: {
+        "drain": "kube_removal_last_drain",
+        "api_server": "kube_removal_last_api_server",
+        "proxies": "kube_removal_last_proxies",
+        "member": "kube_removal_last_member",
+        "balancer": "kube_removal_last_balancer",
+        "through": "kube_removal_last_through",
+        "reset": "kube_removal_last_reset",
+        "rewrite": "kube_removal_last_rewrite",
+        "outdated": "kube_removal_last_outdated",
+    },
+}
 VERIFY_GROUP, JOIN_GROUP = "kube_removal_look", "kube_replace_hosts"
 
 
@@ -149,7 +184,7 @@ def play_groups(request: RemovalRequest, turn: str, reader: str) -> list[dict[st
 
     def put(part: str, *names: str) -> None:
         for name in names:
-            found.setdefault(name, []).append(GROUP.format(turn=turn, part=part))
+            found.setdefault(name, []).append(TURN_GROUPS[turn][part])
 
     for machine in request.machines:
         parts = {

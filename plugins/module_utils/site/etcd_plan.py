@@ -25,6 +25,7 @@ from .etcd_actions import (
     BOOTSTRAP,
     DATA,
     FIRST_START,
+    GONE,
     JOIN,
     JOINING,
     KEEP,
@@ -36,6 +37,14 @@ from .etcd_actions import (
 
 NEW_MEMBER = (BOOTSTRAP, JOIN)
 STACKED, EXTERNAL = "stacked", "external"
+ETCD_ACTION_GROUPS = {
+    BOOTSTRAP: "kube_site_etcd_bootstrap",
+    JOIN: "kube_site_etcd_join",
+    KEEP: "kube_site_etcd_keep",
+    LEAVE: "kube_site_etcd_leave",
+    GONE: "kube_site_etcd_gone",
+    UNREACHABLE: "kube_site_etcd_unreachable",
+}
 
 
 @dataclass(frozen=True)
@@ -95,21 +104,22 @@ class SiteEtcdPlan:
     def groups(self) -> dict[str, list[str]]:
         """The groups of each host for the etcd plays."""
         found: dict[str, list[str]] = {}
+        has_new_members = not set(NEW_MEMBER).isdisjoint(self.actions.values())
         for name, action in () if self.restored else self.actions.items():
-            begins = ["begin"] if action in NEW_MEMBER else []
-            makes_ca = ["ca"] if name == self.ca_host and set(NEW_MEMBER) & set(self.actions.values()) else []
+            begins = ["kube_site_etcd_begin"] if action in NEW_MEMBER else []
+            makes_ca = ["kube_site_etcd_ca"] if name == self.ca_host and has_new_members else []
             # A leaving machine gets its group below, because a lost one cannot run any task.
-            found[name] = [*begins, *makes_ca, *([] if action == LEAVE else [action])]
+            found[name] = [*begins, *makes_ca, *([] if action == LEAVE else [ETCD_ACTION_GROUPS[action]])]
         for name in self.leave:
-            found[name].append(LEAVE)
+            found[name].append(ETCD_ACTION_GROUPS[LEAVE])
         for name in self.outdated:
-            found.setdefault(name, []).append("outdated")
+            found.setdefault(name, []).append("kube_site_etcd_outdated")
         for name in self.lost:
-            found[name].append("lost")
-            found.setdefault(self.reader, []).append("forget")
+            found[name].append("kube_site_etcd_lost")
+            found.setdefault(self.reader, []).append("kube_site_etcd_forget")
         if self.cleanup_host:
-            found.setdefault(self.cleanup_host, []).append("sweep")
-        return {name: [f"kube_site_etcd_{part}" for part in parts] for name, parts in found.items() if parts}
+            found.setdefault(self.cleanup_host, []).append("kube_site_etcd_sweep")
+        return {name: groups for name, groups in found.items() if groups}
 
 
 def topology_of(inputs: SiteInputs) -> str:

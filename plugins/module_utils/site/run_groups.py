@@ -13,13 +13,17 @@ from dataclasses import dataclass
 from typing import Any
 
 from .etcd_actions import BOOTSTRAP, JOIN, LEAVE
-from .node_actions import INIT
+from .node_actions import INIT, JOIN_CONTROL_PLANE, JOIN_WORKER
 from .plan import JOINING, UNREACHABLE
 
-PREFIX = "kube_site_"
 ETCD_CHANGES = (BOOTSTRAP, JOIN, LEAVE)
-BEGIN, PREPARE, PRESENT, FETCH, SHARE = "begin", "prepare", "present", "fetch", "share"
-FIREWALL = "firewall"
+INIT_GROUP = "kube_site_init"
+JOIN_CONTROL_PLANE_GROUP = "kube_site_join_control_plane"
+JOIN_WORKER_GROUP = "kube_site_join_worker"
+BEGIN_GROUP = "kube_site_begin"
+PREPARE_GROUP = "kube_site_prepare"
+PRESENT_GROUP = "kube_site_present"
+SHARE_GROUP = "kube_site_share"
 
 
 @dataclass(frozen=True)
@@ -42,18 +46,24 @@ def run_groups(
         # Another host of the run may turn out to be wiped, and cannot join without its software.
         prepare &= {*new, *(name for name in actions if actions[name] in JOINING)}
     fetch = prepare & (nodes | machines) if software.fetched else set()
+
+    def hosts_that(action: str) -> set[str]:
+        return {name for name in actions if actions[name] == action}
+
     members = {
-        **{action: {name for name in actions if actions[name] == action} for action in JOINING},
-        BEGIN: (prepare & nodes) | {name for name in actions if actions[name] == INIT},
-        PREPARE: prepare,
+        INIT_GROUP: hosts_that(INIT),
+        JOIN_CONTROL_PLANE_GROUP: hosts_that(JOIN_CONTROL_PLANE),
+        JOIN_WORKER_GROUP: hosts_that(JOIN_WORKER),
+        BEGIN_GROUP: (prepare & nodes) | hosts_that(INIT),
+        PREPARE_GROUP: prepare,
         # If all hosts are workers with nothing to do, one of them still has to check the cluster.
-        PRESENT: set(actions) - set(plan["idle"]) or set(plan["idle"][:1]),
+        PRESENT_GROUP: set(actions) - set(plan["idle"]) or set(plan["idle"][:1]),
         # Includes machines with nothing else to do, because they must admit the new ones.
-        FIREWALL: set(plan.get("openings") or {}),
-        FETCH: fetch,
-        SHARE: _sharing_host(fetch, planes) if software.shared else set(),
+        "kube_site_firewall": set(plan.get("openings") or {}),
+        "kube_site_fetch": fetch,
+        SHARE_GROUP: _sharing_host(fetch, planes) if software.shared else set(),
     }
-    found = {name: [f"{PREFIX}{group}" for group, names in members.items() if name in names] for name in actions}
+    found = {name: [group for group, names in members.items() if name in names] for name in actions}
     # Machines that leave etcd come first, because a group keeps the order in which its hosts were added.
     ordered = dict.fromkeys([*plan["etcd_leave"], *plan["hosts"]])
     every = {name: [*found.get(name, []), *plan["etcd_groups"].get(name, [])] for name in ordered}

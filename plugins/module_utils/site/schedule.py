@@ -16,10 +16,20 @@ from ..common import pem
 from ..common.urls import host_port
 from .etcd_actions import JOIN as ETCD_JOIN
 from .etcd_actions import KEEP as ETCD_KEEP
-from .etcd_plan import STACKED
-from .node_actions import INIT, JOIN_CONTROL_PLANE, JOIN_WORKER, KEEP
-from .plan import EXISTING, JOINING, NEW, UNREACHABLE
-from .run_groups import BEGIN, PREFIX, PREPARE, PRESENT, SHARE, SoftwareDelivery, run_groups
+from .etcd_plan import ETCD_ACTION_GROUPS, STACKED
+from .node_actions import INIT, JOIN_CONTROL_PLANE, KEEP
+from .plan import EXISTING, NEW, UNREACHABLE
+from .run_groups import (
+    BEGIN_GROUP,
+    INIT_GROUP,
+    JOIN_CONTROL_PLANE_GROUP,
+    JOIN_WORKER_GROUP,
+    PREPARE_GROUP,
+    PRESENT_GROUP,
+    SHARE_GROUP,
+    SoftwareDelivery,
+    run_groups,
+)
 
 Facts = Mapping[str, Any]
 BUNDLE_SHARE_PORT = 8406
@@ -75,12 +85,12 @@ class SiteSchedule:
         self._hosts: dict[str, set[str]] = {}
         for name, groups in self._groups.items():
             for group in groups:
-                self._hosts.setdefault(group.removeprefix(PREFIX), set()).add(name)
+                self._hosts.setdefault(group, set()).add(name)
         self._cluster_nodes = set(layout["nodes"])
         self._proxies = set(layout["local_proxies"])
         self._filters = plan.get("filters") or {}
         # A running cluster has no start during which the images could load.
-        self._images_early = request.images_early or not self._in(INIT)
+        self._images_early = request.images_early or not self._in(INIT_GROUP)
 
     def groups(self) -> dict[str, list[str]]:
         """The groups of each host, in the order in which the plays take the hosts."""
@@ -89,7 +99,7 @@ class SiteSchedule:
         found = {name: list(groups) for name, groups in self._groups.items()}
         for group, names in self._derived_groups().items():
             for name in sorted(names):
-                found.setdefault(name, []).append(f"{PREFIX}{group}")
+                found.setdefault(name, []).append(group)
         return found
 
     def _ends_after_plan(self) -> bool:
@@ -103,26 +113,31 @@ class SiteSchedule:
 
     def _derived_groups(self) -> dict[str, set[str]]:
         request, layout = self._request, self._layout
-        present, first, joining = self._in(PRESENT), self._in(INIT), self._in(JOIN_CONTROL_PLANE, JOIN_WORKER)
+        present, first, joining = (
+            self._in(PRESENT_GROUP),
+            self._in(INIT_GROUP),
+            self._in(JOIN_CONTROL_PLANE_GROUP, JOIN_WORKER_GROUP),
+        )
         configured = self._configured(present)
         monitored = present | set(layout["monitors"]) if layout["monitors"] and not request.check_mode else set()
+        planes, balancers = present.intersection(layout["control_planes"]), present & set(layout["load_balancers"])
         return {
-            "etcd_guard": {name for name in present.intersection(layout["control_planes"]) if self._is_unguarded(name)},
-            "eviction_guard": self._in(PREPARE).intersection(layout["control_planes"]),
-            "etcd_configured": self._in(PREPARE) & self._in(f"etcd_{ETCD_KEEP}"),
-            "packet_filter": set(self._filters.get("changes", ())),
-            "has_bundle": set() if request.software.fetched else first | joining,
-            "new_cluster": present if first else set(),
-            "load_balancer": {name for name in present & set(layout["load_balancers"]) if not self._is_serving(name)},
+            "kube_site_etcd_guard": {name for name in planes if self._is_unguarded(name)},
+            "kube_site_eviction_guard": self._in(PREPARE_GROUP).intersection(layout["control_planes"]),
+            "kube_site_etcd_configured": self._in(PREPARE_GROUP) & self._in(ETCD_ACTION_GROUPS[ETCD_KEEP]),
+            "kube_site_packet_filter": set(self._filters.get("changes", ())),
+            "kube_site_has_bundle": set() if request.software.fetched else first | joining,
+            "kube_site_new_cluster": present if first else set(),
+            "kube_site_load_balancer": {name for name in balancers if not self._is_serving(name)},
             **self._proxy_groups(),
             **self._endpoint_checks(first, joining),
-            "restore": first if request.restores else set(),
-            "start": first if self._images_early else self._in(BEGIN),
-            "stale_node": joining if request.restores else set(),
-            "backups": configured.intersection(request.with_backups),
-            "renewal_timer": configured.intersection(request.with_renewal_timer),
-            "defrag_timer": configured.intersection(request.with_defrag_timer),
-            "monitored": monitored.difference(self._plan["due"]),
+            "kube_site_restore": first if request.restores else set(),
+            "kube_site_start": first if self._images_early else self._in(BEGIN_GROUP),
+            "kube_site_stale_node": joining if request.restores else set(),
+            "kube_site_backups": configured.intersection(request.with_backups),
+            "kube_site_renewal_timer": configured.intersection(request.with_renewal_timer),
+            "kube_site_defrag_timer": configured.intersection(request.with_defrag_timer),
+            "kube_site_monitored": monitored.difference(self._plan["due"]),
         }
 
     def _is_serving(self, name: str) -> bool:
@@ -147,16 +162,26 @@ class SiteSchedule:
             return {}
         checked = {name for name, action in plan["hosts"].items() if action != UNREACHABLE}
         return {
-            "local_proxy": proxies & self._in(PREPARE, *JOINING).union(plan["proxies_outdated"]),
-            "other_proxies": proxies.difference(checked, plan["due"]) if self._in(JOIN_CONTROL_PLANE) else set(),
+            "kube_site_local_proxy": proxies
+            & self._in(PREPARE_GROUP, INIT_GROUP, JOIN_CONTROL_PLANE_GROUP, JOIN_WORKER_GROUP).union(
+                plan["proxies_outdated"]
+            ),
+            "kube_site_other_proxies": proxies.difference(checked, plan["due"])
+            if self._in(JOIN_CONTROL_PLANE_GROUP)
+            else set(),
         }
 
     def _endpoint_checks(self, first: set[str], joining: set[str]) -> dict[str, set[str]]:
         """Nodes with proxies need no route to the VIP, so one of them is enough to show that keepalived serves it."""
         is_balanced = bool(self._layout["load_balancers"])
         if self._layout["local_proxy_url"]:
-            return {"check_vip": first if is_balanced else set(), "check_proxy": (first | joining) & self._proxies}
-        return {"check_vip" if is_balanced else "check_endpoint": first | joining if first else set()}
+            return {
+                "kube_site_check_vip": first if is_balanced else set(),
+                "kube_site_check_proxy": (first | joining) & self._proxies,
+            }
+        return {
+            "kube_site_check_vip" if is_balanced else "kube_site_check_endpoint": first | joining if first else set()
+        }
 
     def _configured(self, present: Iterable[str]) -> set[str]:
         """The hosts whose timers this run configures."""
@@ -186,7 +211,7 @@ class SiteSchedule:
 
     def _bundle_urls(self, name: str) -> list[str]:
         """A host with another architecture than the sharing one gets its own bundle from the controller."""
-        sharing = [host for host in self._in(SHARE) if self._arch(host) == self._arch(name)]
+        sharing = [host for host in self._in(SHARE_GROUP) if self._arch(host) == self._arch(name)]
         return [f"http://{host_port(self._plan['node_ips'][host], self._request.share_port)}" for host in sharing]
 
     def _arch(self, name: str) -> str:
@@ -231,6 +256,6 @@ class SiteSchedule:
             "site/prepare_lb": name in self._layout["load_balancers"] or name in self._proxies,
             "site/prepare_etcd": name in self._layout["etcd_machines"],
             "site/prepare_node": name in self._cluster_nodes,
-            "software/load_images": name in self._hosts.get(BEGIN if self._images_early else INIT, ()),
+            "software/load_images": name in self._hosts.get(BEGIN_GROUP if self._images_early else INIT_GROUP, ()),
         }
         return [tasks for tasks, is_needed in needs.items() if is_needed]

@@ -47,7 +47,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.facts impo
     EndpointRequest,
     StoredEndpoints,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.plan import PREFIX, plan_endpoint
+from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.plan import plan_endpoint
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import Endpoint
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.vip import vrid
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
@@ -129,6 +129,5 @@ class Step(OperationStep):
         leaving = [read_leaving(result) for result in options["leaving"]]
         facts = EndpointFacts(machines, StoredEndpoints(**options["places"]), options["references"], leaving)
         plan = plan_endpoint(facts, request)
-        groups = {f"{PREFIX}{name}": hosts for name, hosts in plan.groups.items()}
         # In check mode, only site's preflight follows.
-        return replace(plan, groups=groups, check_mode_groups=[f"{PREFIX}checked"])
+        return replace(plan, check_mode_groups=["kube_endpoint_checked"])

@@ -80,7 +80,10 @@ def test_a_cluster_at_its_endpoint_is_left_alone(retire: bool) -> None:
 def test_a_new_vip_reaches_every_place_and_the_old_one_keeps_serving() -> None:
     made = plan(cluster())
     assert not made.findings
-    assert (made.groups["certificate"], made.groups["kubelet"]) == (list(PLANES), list(WORKERS))
+    assert (made.groups["kube_endpoint_certificate"], made.groups["kube_endpoint_kubelet"]) == (
+        list(PLANES),
+        list(WORKERS),
+    )
     assert made.values["names"] == made.values["stored_names"] == [NEW_VIP, VIP]
     assert len(made.lines) == 8
     assert [made.values[key]["stage"] for key in ("first_record", "last_record")] == [SWITCHING, SWITCHED]
@@ -91,18 +94,18 @@ def test_a_new_vip_reaches_every_place_and_the_old_one_keeps_serving() -> None:
 def test_an_interrupted_run_restarts_only_the_remaining_kubelets() -> None:
     facts = switched(SWITCHING, w1={"restart_due": True}, cp1={"kubeconfigs": {"kubelet.conf": OLD}})
     made = plan(facts)
-    assert (made.groups["certificate"], made.groups["kubelet"]) == ([], ["w1", "cp1"])
+    assert (made.groups["kube_endpoint_certificate"], made.groups["kube_endpoint_kubelet"]) == ([], ["w1", "cp1"])
 
 
 def test_a_run_that_was_killed_in_its_last_rollout_is_finished() -> None:
-    assert plan(switched(SWITCHING)).groups["switched"]
+    assert plan(switched(SWITCHING)).groups["kube_endpoint_switched"]
     assert plan(switched()).groups == {}
 
 
 def test_the_old_values_roll_back_even_if_a_node_is_not_ready() -> None:
     made = plan(switched(SWITCHING, api={"nodes": {**places()["nodes"], "w1": False}}), BEFORE)
     assert not made.is_refused
-    assert made.groups["kubelet"] == list(WORKERS)
+    assert made.groups["kube_endpoint_kubelet"] == list(WORKERS)
     latest = latest_change([made.values["first_record"], switched().machines[0].change])
     assert latest
     assert latest.previous == AFTER
@@ -124,7 +127,7 @@ def test_a_cluster_without_an_endpoint_gets_its_first_vip() -> None:
     ]
     stored = StoredEndpoints(cluster_info=own, kube_proxy=own, nodes={"cp1": True, "w1": True})
     made = plan(EndpointFacts(machines, stored))
-    assert (made.findings, made.groups["kubelet"], made.values["last_record"]) == ([], ["w1"], {})
+    assert (made.findings, made.groups["kube_endpoint_kubelet"], made.values["last_record"]) == ([], ["w1"], {})
     assert second_endpoint(latest_change([made.values["first_record"]]), NEW_VIP, 6443) == {}
 
 
@@ -167,7 +170,7 @@ def test_the_retirement_drops_the_old_vip_unless_the_inventory_lists_it() -> Non
     made = plan(switched(), retire=True)
     assert (made.values["searched"], made.values["dropped_names"], made.values["last_record"]) == ([VIP], [VIP], {})
     assert second_endpoint(latest_change([made.values["first_record"]]), NEW_VIP, 6443) == {}
-    assert plan(switched(), retire=True, certificate_names=[VIP]).groups["certificate"] == []
+    assert plan(switched(), retire=True, certificate_names=[VIP]).groups["kube_endpoint_certificate"] == []
 
 
 def test_clients_and_objects_block_the_retirement_until_it_is_forced() -> None:
@@ -210,4 +213,8 @@ def test_a_control_plane_keeps_its_node_name_which_kubeadm_always_adds(stage: st
     change = {"change": EndpointChange(AFTER, Endpoint("cp1", 6443, "cp1:6443"), stage, 2).as_dict()}
     facts = switched(**dict.fromkeys(ROLES, change))
     made = plan(edited(facts, cp1={"certificate_names": [NEW_VIP, "cp1"]}), retire=True)
-    assert (made.values["dropped_names"], made.groups["certificate"], made.values["last_record"]) == ([], [], {})
+    assert (made.values["dropped_names"], made.groups["kube_endpoint_certificate"], made.values["last_record"]) == (
+        [],
+        [],
+        {},
+    )

@@ -84,13 +84,13 @@ def test_a_cluster_with_its_proxies_is_left_alone(running: Endpoint) -> None:
 def test_proxies_next_to_a_load_balancer_leave_nothing_to_retire(vrid: int) -> None:
     made = plan(cluster(replace(PLAIN, vrid=vrid), balancers=bool(vrid)), replace(BOTH, vrid=vrid))
     assert (made.findings, made.values["last_record"], made.values["servers"]) == ([], {}, [LOCAL])
-    assert (made.groups["kubelet"], made.groups["guard"]) == (list(WORKERS), list(PLANES))
-    assert set(made.groups["balancer"]) >= set(NODES)
+    assert (made.groups["kube_endpoint_kubelet"], made.groups["kube_endpoint_guard"]) == (list(WORKERS), list(PLANES))
+    assert set(made.groups["kube_endpoint_balancer"]) >= set(NODES)
 
 
 def test_a_certificate_without_the_loopback_address_is_reissued() -> None:
     made = plan(cluster(PLAIN, balancers=True, cp2={"certificate_names": [VIP]}), BOTH)
-    assert (made.groups["certificate"], made.values["names"]) == (["cp2"], [VIP, "127.0.0.1"])
+    assert (made.groups["kube_endpoint_certificate"], made.values["names"]) == (["cp2"], [VIP, "127.0.0.1"])
 
 
 def test_a_control_planes_own_address_needs_no_retirement() -> None:
@@ -102,7 +102,10 @@ def test_a_control_planes_own_address_needs_no_retirement() -> None:
 def test_a_run_that_was_killed_after_writing_the_proxies_configures_them_again() -> None:
     record = plan(cluster(PLAIN, balancers=True), BOTH).values["first_record"]
     made = plan(cluster(BOTH, balancers=True, record=record), BOTH)
-    assert (made.groups["balancer"], made.groups["guard"]) == ([*NODES, *BALANCERS], list(PLANES))
+    assert (made.groups["kube_endpoint_balancer"], made.groups["kube_endpoint_guard"]) == (
+        [*NODES, *BALANCERS],
+        list(PLANES),
+    )
 
 
 @pytest.mark.parametrize(
@@ -129,8 +132,8 @@ def test_the_old_inventory_rolls_back_an_interrupted_switch(running: Endpoint, t
 )  # fmt: skip
 def test_an_endpoint_for_clients_changes_no_node(running: Endpoint, target: Endpoint, dropped: list[str]) -> None:
     made = plan(cluster(running, balancers=bool(target.vrid)), target)
-    assert (made.findings, made.groups["kubelet"], made.groups["guard"]) == ([], [], [])
-    assert set(made.groups["balancer"]).isdisjoint(NODES)
+    assert (made.findings, made.groups["kube_endpoint_kubelet"], made.groups["kube_endpoint_guard"]) == ([], [], [])
+    assert set(made.groups["kube_endpoint_balancer"]).isdisjoint(NODES)
     assert "Restart" not in made.text()
     assert set(made.values["stored_names"]) >= set(target.hosts)
     assert plan(switched(running, target), target, retire=True).values.get("dropped_names", []) == dropped
@@ -139,7 +142,10 @@ def test_an_endpoint_for_clients_changes_no_node(running: Endpoint, target: Endp
 def test_the_proxies_stop_only_when_nothing_uses_them() -> None:
     on_proxy = {"kubeconfigs": {"kubelet.conf": LOCAL}}
     made = plan(cluster(BOTH, balancers=True, cp2=on_proxy), PLAIN)
-    assert (made.groups["kubelet"], made.groups["guard"]) == ([*WORKERS, "cp2"], list(PLANES))
+    assert (made.groups["kube_endpoint_kubelet"], made.groups["kube_endpoint_guard"]) == (
+        [*WORKERS, "cp2"],
+        list(PLANES),
+    )
     assert second_endpoint(latest_change([made.values["last_record"]]), VIP, 6443) == {"local_ports": [7445]}
     assert previous_ports({"change": made.values["last_record"], "balancer": {}, "proxy_ports": [7445]}, PLAIN) == [
         7445
@@ -147,7 +153,11 @@ def test_the_proxies_stop_only_when_nothing_uses_them() -> None:
     busy = switched(BOTH, PLAIN, w2=client("127.0.0.1", 7445, "127.0.0.1"))
     assert f"connected to {LOCAL}: w2" in refusal(plan(busy, PLAIN, retire=True))
     made = plan(switched(BOTH, PLAIN), PLAIN, retire=True)
-    assert (made.findings, made.groups["stop_haproxy"], made.groups["stop_keepalived"]) == ([], NODES, [])
+    assert (made.findings, made.groups["kube_endpoint_stop_haproxy"], made.groups["kube_endpoint_stop_keepalived"]) == (
+        [],
+        NODES,
+        [],
+    )
     assert (made.values["searched"], made.values["dropped_names"]) == ([LOCAL, "localhost:7445"], [])
     assert second_endpoint(latest_change([made.values["first_record"]]), VIP, 6443) == {}
 
@@ -156,10 +166,16 @@ def test_the_proxies_stop_only_when_nothing_uses_them() -> None:
 def test_another_port_is_served_next_to_the_old_one(old: int, new: int, stopped: list[str]) -> None:
     running, target = replace(ONLY, proxy_port=old), replace(ONLY, proxy_port=new)
     made = plan(cluster(running, balancers=False), target)
-    assert (made.groups["balancer"], made.groups["kubelet"]) == (proxies_of(target), list(WORKERS))
+    assert (made.groups["kube_endpoint_balancer"], made.groups["kube_endpoint_kubelet"]) == (
+        proxies_of(target),
+        list(WORKERS),
+    )
     assert second_endpoint(latest_change([made.values["last_record"]]), "", 6443) == {"local_ports": [6443, 7445]}
     made = plan(switched(running, target), target, retire=True)
-    assert (made.groups["balancer"], made.groups["stop_haproxy"]) == (proxies_of(target), stopped)
+    assert (made.groups["kube_endpoint_balancer"], made.groups["kube_endpoint_stop_haproxy"]) == (
+        proxies_of(target),
+        stopped,
+    )
 
 
 @pytest.mark.parametrize("running", [PLAIN, BOTH])
@@ -167,8 +183,11 @@ def test_colocated_load_balancers_serve_the_vip_until_it_is_retired(running: End
     facts = switched(running, ONLY, **dict.fromkeys(PLANES, host_state("lb1")))
     assert set(second_endpoint(facts.recorded, "", 6443)["interfaces"]) == set(PLANES)
     made = plan(facts, ONLY, retire=True)
-    assert (made.groups["stop_keepalived"], made.groups["stop_haproxy"]) == (list(PLANES), [])
-    assert set(made.groups["balancer"]) >= set(PLANES)
+    assert (made.groups["kube_endpoint_stop_keepalived"], made.groups["kube_endpoint_stop_haproxy"]) == (
+        list(PLANES),
+        [],
+    )
+    assert set(made.groups["kube_endpoint_balancer"]) >= set(PLANES)
 
 
 def test_dedicated_load_balancers_stop_only_if_they_serve_the_retired_vip() -> None:
@@ -177,7 +196,7 @@ def test_dedicated_load_balancers_stop_only_if_they_serve_the_retired_vip() -> N
         return plan(replace(switched(PLAIN, ONLY), leaving=leaving), ONLY, retire=True)
 
     assert retire().findings == []
-    assert retire().groups["stop_keepalived"] == retire().groups["stop_haproxy"] == ["lb1"]
+    assert retire().groups["kube_endpoint_stop_keepalived"] == retire().groups["kube_endpoint_stop_haproxy"] == ["lb1"]
     assert "which is not being retired" in refusal(retire(vip=NEW_VIP))
     assert "it is a node" in refusal(retire("w1"))
     assert f"connected to {OLD}: 10.0.0.7" in refusal(retire(**client(VIP, 6443, "10.0.0.7")))

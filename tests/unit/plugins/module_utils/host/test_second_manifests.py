@@ -18,7 +18,7 @@ from unittest.mock import MagicMock
 import pytest
 import yaml
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan import PASS_OF, PREFIX
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan import PASS_OF
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import STATIC_PODS, STATIC_PODS_KEPT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import second_manifests as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
@@ -176,7 +176,7 @@ def test_a_plan_is_refused_only_for_the_hosts_that_it_touches(monkeypatch: pytes
 
 def test_every_pass_of_a_ca_rotation_is_checked() -> None:
     groups = step_class("ca_rotation_plan").STATIC_POD_GROUPS
-    assert set(groups) == {f"{PREFIX}{name}_control_plane" for name in PASS_OF.values()}
+    assert set(groups) == {f"kube_rotate_{name}_control_plane" for name in PASS_OF.values()}
 
 
 def test_other_etcd_endpoints_are_refused() -> None:
