@@ -27,8 +27,11 @@ BUILD_FLAGS = ("-mod=readonly", "-buildvcs=false", "-trimpath")
 # The linker strips debug information, so the compiler need not generate it. The machine code is the same, which is why
 # this flag is not part of any cache key. All builds must use the same compiler flags to share Go's build cache.
 COMPILER_FLAGS = ("-gcflags=all=-dwarf=false",)
+ALIGN_ROUNDS = 12
+CLIENT_GO = "k8s.io/client-go/kubernetes"
 PROGRESS_SECONDS = 30.0
 REQUIREMENT = re.compile(r"^\t(\S+) (v\S+)(?: // indirect)?$", re.MULTILINE)
+EXCLUSIONS = re.compile(r"^exclude \(.*?^\)", re.MULTILINE | re.DOTALL)
 
 
 def find_go() -> tuple[str, tuple[int, int]] | None:
@@ -142,7 +145,8 @@ def build_tests(cache: Path, module: Path, target: Path, *, package: str, flags:
 
 def requirements(module: Path) -> dict[str, str]:
     """Return the version of each dependency in a module's go.mod."""
-    return dict(REQUIREMENT.findall((module / "go.mod").read_text(encoding="utf-8")))
+    text = (module / "go.mod").read_text(encoding="utf-8")
+    return dict(REQUIREMENT.findall(EXCLUSIONS.sub("", text)))
 
 
 def align(cache: Path, module: Path, reference: Path, keep: Collection[str] = ()) -> None:
@@ -153,8 +157,20 @@ def align(cache: Path, module: Path, reference: Path, keep: Collection[str] = ()
     own = requirements(module).keys() - set(keep)
     # Kubernetes requires some of its staging modules as v0.0.0, which only its own replace directives can resolve.
     shared = {name: version for name, version in requirements(reference).items() if name in own and version != "v0.0.0"}
-    _go(cache, module, ["mod", "edit", *(f"-require={name}@{version}" for name, version in shared.items())])
-    _go(cache, module, ["mod", "tidy"])
+    pins = [f"-require={name}@{version}" for name, version in shared.items()]
+    exclusions: list[str] = []
+    # An older version than a dependency asks for may not compile, so only client-go, the largest part, is worth that.
+    needed = _go(cache, reference, ["list", "-deps", "-f", "{{with .Module}}{{.Path}}{{end}}", CLIENT_GO]).split()
+    for _round in range(ALIGN_ROUNDS):
+        _go(cache, module, ["mod", "edit", *pins, *exclusions])
+        _go(cache, module, ["mod", "tidy"])
+        # Go chooses the highest version that any dependency requires, unless go.mod excludes that version.
+        selected = requirements(module)
+        raised = [name for name in shared if name in needed and selected.get(name, shared[name]) != shared[name]]
+        if not raised:
+            return
+        exclusions = [f"-exclude={name}@{selected[name]}" for name in raised]
+    raise LabError(f"{module / 'go.mod'} still needs newer versions than {reference.name}: {', '.join(raised)}")
 
 
 def _go(cache: Path, module: Path, words: Sequence[str | Path], *, cgo: bool = False) -> str:
