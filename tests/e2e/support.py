@@ -127,7 +127,7 @@ class Site:
         self.minutes = MINUTES
         self.public = public
         # The releases that the mock upstream serves, and the password of the sudo user that `provision` creates.
-        self.releases = (version or KUBE_VERSION, KUBE_VERSION)
+        self.releases: tuple[str, ...] = (version or KUBE_VERSION, KUBE_VERSION)
         self.password = delivered.PASSWORD
 
     @property
