@@ -6,9 +6,9 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from typing import Any
 
+from ..common.findings import Finding, fatal
 from ..common.next_steps import CONTROLLER, Manual, NextStep, Playbook, Shell
 from ..kube.manifest import group_kind, title
 from ..kube.pod_templates import field_at
@@ -19,17 +19,12 @@ from .sharing import is_default_class
 from .waiting import first_few
 
 Object = dict[str, Any]
+CHECK = "dependents"
 LOAD_BALANCER = "load-balancer"
 GATEWAY_API = "gateway.networking.k8s.io/v1"
 ROUTES = ("HTTPRoute", "GRPCRoute", "TLSRoute", "TCPRoute", "UDPRoute")
 MANAGED_BY = "app.kubernetes.io/managed-by"
 ENVELOPE = ("apiVersion", "kind", "metadata", "status")
-
-
-@dataclass(frozen=True)
-class Blocker:
-    found: str
-    next_step: str
 
 
 def provided_by_others(record: AddonRecord, records: Mapping[str, AddonRecord]) -> set[str]:
@@ -41,20 +36,20 @@ def _remove_first(addon: str) -> NextStep:
     return Playbook("remove_addon", addon=addon).saying(f"Remove {addon} first")
 
 
-def requiring_addons(record: AddonRecord, records: Mapping[str, AddonRecord]) -> list[Blocker]:
+def requiring_addons(record: AddonRecord, records: Mapping[str, AddonRecord]) -> list[Finding]:
     lost = {record.name, *record.provides} - provided_by_others(record, records)
     return [
-        Blocker(f"the add-on {one.name} requires {need}", _remove_first(one.name))
+        fatal("", CHECK, f"the add-on {one.name} requires {need}", _remove_first(one.name))
         for one in records.values()
         for need in one.requires
         if need in lost and one.name != record.name
     ]
 
 
-def _blocker(users: Iterable[Object], relation: str, step: str) -> Iterator[Blocker]:
+def _blocker(users: Iterable[Object], relation: str, step: str) -> Iterator[Finding]:
     names = [title(obj) for obj in users]
     if names:
-        yield Blocker(f"{relation}: {first_few(names, ', ')}", step)
+        yield fatal("", CHECK, f"{relation}: {first_few(names, ', ')}", step)
 
 
 class Dependents:
@@ -84,7 +79,7 @@ class Dependents:
         after_run = (self._planned.get(obj["metadata"]["uid"], obj) for obj in others)
         return [obj for obj in after_run if obj and uses(obj)]
 
-    def find(self, *, only_load_balancer: bool) -> list[Blocker]:
+    def find(self, *, only_load_balancer: bool) -> list[Finding]:
         services = self._services() if only_load_balancer else ()
         return [*self._custom_objects(), *self._volumes(), *self._ingresses(), *self._gateways(), *services]
 
@@ -98,7 +93,7 @@ class Dependents:
             if self._uids & {one["uid"] for one in (crd["metadata"], *crd["metadata"].get("ownerReferences", ()))}
         ]
 
-    def _custom_objects(self) -> Iterator[Blocker]:
+    def _custom_objects(self) -> Iterator[Finding]:
         specs = [crd["spec"] for crd in self._definitions()]
         kinds = {(spec["group"], spec["names"]["kind"]) for spec in specs}
         for spec in specs:
@@ -116,7 +111,7 @@ class Dependents:
                 "Once its data is no longer needed, delete it while the add-on still runs: ",
                 command,
             )
-            yield Blocker(f"{title(obj)} still exists, and is never deleted automatically", step)
+            yield fatal("", CHECK, f"{title(obj)} still exists, and is never deleted automatically", step)
 
     def _is_users(self, obj: Object, kinds: set[tuple[str, str]]) -> bool:
         """False for the objects in which the add-on's controllers keep their state."""
@@ -135,7 +130,7 @@ class Dependents:
         only_status = "status" in obj and not any(value for name, value in obj.items() if name not in ENVELOPE)
         return not (in_own_namespace and (only_status or obj["kind"] in self._record.keep))
 
-    def _volumes(self) -> Iterator[Blocker]:
+    def _volumes(self) -> Iterator[Finding]:
         classes, drivers = self._named("StorageClass"), self._named("CSIDriver")
 
         def uses(obj: Object) -> bool:
@@ -145,7 +140,7 @@ class Dependents:
             step = f"Move the data to other storage, then delete each {kind}"
             yield from _blocker(filter(uses, self._live.list("v1", kind)), "its storage is in use", step)
 
-    def _ingresses(self) -> Iterator[Blocker]:
+    def _ingresses(self) -> Iterator[Finding]:
         own = [obj for obj in self._own if obj["kind"] == "IngressClass"]
         classes = {*self._named("IngressClass"), *([None] if any(map(is_default_class, own)) else [])}
 
@@ -156,7 +151,7 @@ class Dependents:
         users = self._others("networking.k8s.io/v1", "Ingress", uses) if classes else []
         yield from _blocker(users, "its IngressClass is in use", "Give each Ingress another class, or delete it")
 
-    def _gateways(self) -> Iterator[Blocker]:
+    def _gateways(self) -> Iterator[Finding]:
         classes = self._named("GatewayClass")
         users = (
             self._others(GATEWAY_API, "Gateway", lambda obj: obj["spec"]["gatewayClassName"] in classes)
@@ -175,7 +170,7 @@ class Dependents:
         routes = [route for kind in (ROUTES if own else ()) for route in self._others(GATEWAY_API, kind, is_attached)]
         yield from _blocker(routes, "its Gateway is in use", "Attach each route to another Gateway, or delete it")
 
-    def _services(self) -> Iterator[Blocker]:
+    def _services(self) -> Iterator[Finding]:
         def uses(obj: Object) -> bool:
             return obj["spec"].get("type") == "LoadBalancer" and not obj["spec"].get("loadBalancerClass")
 

@@ -9,13 +9,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ..common.findings import Finding, fatal
 from ..common.next_steps import THEN_RERUN, NextStep, join_steps
 from ..errors import RefusedError
 from ..kube.client import KubeApi
 from ..kube.manifest import title
 from ..kube.pod_templates import field_at
 from .conditions import unmet
-from .dependents import LOAD_BALANCER, Blocker, Dependents, provided_by_others, requiring_addons
+from .dependents import CHECK, LOAD_BALANCER, Dependents, provided_by_others, requiring_addons
 from .field_owners import applied_fields
 from .live import LiveObjects, kubectl, owner_of
 from .names import LABEL
@@ -99,18 +100,18 @@ def _other_kept(live: LiveObjects, record: AddonRecord) -> list[ObjectRef]:
 
 def _blockers(
     live: LiveObjects, record: AddonRecord, records: Mapping[str, AddonRecord], own: Sequence[Object]
-) -> list[Blocker]:
+) -> list[Finding]:
     alone = LOAD_BALANCER in set(record.provides) - provided_by_others(record, records)
     # An interrupted removal may have deleted what these conditions read.
     conditions = unmet(live.api, () if record.state == REMOVING else record.removable)
     return [
         *requiring_addons(record, records),
         *Dependents(live, record, own).find(only_load_balancer=alone),
-        *(Blocker(str(one), one.condition.hint) for one in conditions),
+        *(fatal("", CHECK, str(one), one.condition.hint) for one in conditions),
     ]
 
 
-def _refusal(name: str, blockers: Sequence[Blocker]) -> RefusedError:
+def _refusal(name: str, blockers: Sequence[Finding]) -> RefusedError:
     steps = dict.fromkeys(one.next_step for one in blockers if one.next_step)
     return RefusedError(
         f"{name} is still needed; nothing was changed",

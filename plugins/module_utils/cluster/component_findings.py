@@ -11,13 +11,13 @@ from ..common.findings import WARNING, Finding, fatal
 from ..common.next_steps import OR, NextStep, Playbook, SetVariable
 from ..common.unchecked import mapping
 from ..etcd.database_usage import DEFAULT_QUOTA, MAX_QUOTA_SHARE
-from .running_settings import ETCD, ControlPlaneSettings, SettingProblem, extra_args
+from .running_settings import ETCD, ControlPlaneSettings, FlagFinding, extra_args
 
 CHECK = "control-plane"
 QUOTA_FLAG = "quota-backend-bytes"
 
 
-def _already_runs(problem: SettingProblem, settings: ControlPlaneSettings) -> bool:
+def _already_runs(problem: FlagFinding, settings: ControlPlaneSettings) -> bool:
     """Whether the component runs with the flag in question, for example thanks to a volume that was added by hand."""
     running = settings.running.flags.get(problem.component, {}).get(problem.flag)
     return running is not None and running == extra_args(settings.desired.cluster, problem.component).get(problem.flag)

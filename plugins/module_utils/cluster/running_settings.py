@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..common.findings import Finding
 from ..common.flag_values import by_name
 from ..common.unchecked import items, mapping, number, rows
 from ..host.manifest import parse_flags
@@ -18,13 +19,9 @@ ETCD = "etcd"
 
 
 @dataclass(frozen=True)
-class SettingProblem:
-    """A problem of the inventory's control plane settings, whatever the cluster runs."""
+class FlagFinding(Finding):
+    """A finding about the inventory's control plane settings that also names the flag, if a single one causes it."""
 
-    level: str
-    found: str
-    next_step: str
-    # The flag that causes it, if a single one does.
     component: str = ""
     flag: str = ""
 
@@ -53,7 +50,7 @@ class DesiredSettings:
     flannel_port: str = ""
     # Why the settings could not be derived.
     problem: str = ""
-    problems: tuple[SettingProblem, ...] = ()
+    problems: tuple[FlagFinding, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -152,7 +149,7 @@ def _parse_desired(raw: Document) -> DesiredSettings:
         pod_pool=str(raw.get("pod_pool") or ""),
         flannel_port=str(raw.get("flannel_port") or ""),
         problem=str(raw.get("problem") or ""),
-        problems=tuple(SettingProblem(**one) for one in rows(raw.get("problems"))),
+        problems=tuple(FlagFinding(**one) for one in rows(raw.get("problems"))),
     )
 
 

@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from .findings import FATAL, WARNING, Finding
 from .times import duration_seconds
 
 IDENTITY = {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"}
@@ -51,12 +52,9 @@ class MapOf:
     values: Any
 
 
-@dataclass(frozen=True)
-class FieldProblem:
-    found: str
-    next_step: str
-    # True if the kubelet would start, and ignore the field.
-    ignored: bool = False
+def field_finding(found: str, next_step: str, *, is_ignored: bool = False) -> Finding:
+    """It is only a warning if the kubelet would start, and ignore the field."""
+    return Finding("", "kubelet", WARNING if is_ignored else FATAL, found, next_step)
 
 
 def _whole(least: int, most: int = 2**31 - 1) -> Scalar:
@@ -199,21 +197,21 @@ SINCE = {
 }
 
 
-def _wrong(path: str, value: Any, expected: str) -> FieldProblem:
+def _wrong(path: str, value: Any, expected: str) -> Finding:
     shown = repr(value)[:60] if isinstance(value, (str, int, float)) else "empty" if value is None else "not valid"
-    return FieldProblem(f"{path} is {shown}", f"Set it to {expected}")
+    return field_finding(f"{path} is {shown}", f"Set it to {expected}")
 
 
-def _unknown(path: str, name: str, known: Mapping[str, Any]) -> FieldProblem:
+def _unknown(path: str, name: str, known: Mapping[str, Any]) -> Finding:
     by_spelling = {field.lower(): field for field in known}
     similar = difflib.get_close_matches(name.lower(), by_spelling, 1, 0.7)
     step = f"Did you mean {by_spelling[similar[0]]}?" if similar else "Remove it, or correct its name"
     # The kubelet does not start with an unknown resource or eviction signal.
-    ignored = tuple(known) not in (tuple(RESOURCES), SIGNALS)
-    return FieldProblem(f"{path} has {name[:60]}, which the kubelet does not know", step, ignored)
+    is_ignored = tuple(known) not in (tuple(RESOURCES), SIGNALS)
+    return field_finding(f"{path} has {name[:60]}, which the kubelet does not know", step, is_ignored=is_ignored)
 
 
-def _mapping_problems(path: str, value: Mapping[Any, Any], shape: Any) -> Iterator[FieldProblem]:
+def _mapping_problems(path: str, value: Mapping[Any, Any], shape: Any) -> Iterator[Finding]:
     for name, entry in value.items():
         inner = shape.values if isinstance(shape, MapOf) else shape.get(name)
         if inner is None:
@@ -223,7 +221,7 @@ def _mapping_problems(path: str, value: Mapping[Any, Any], shape: Any) -> Iterat
             yield from _problems(f"{path}.{name}", entry, inner)
 
 
-def _problems(path: str, value: Any, shape: Any) -> Iterator[FieldProblem]:
+def _problems(path: str, value: Any, shape: Any) -> Iterator[Finding]:
     if isinstance(shape, Scalar):
         yield from () if shape.accepts(value) else (_wrong(path, value, shape.expected),)
     elif isinstance(shape, list) and isinstance(value, (list, tuple)):
@@ -235,13 +233,13 @@ def _problems(path: str, value: Any, shape: Any) -> Iterator[FieldProblem]:
         yield _wrong(path, value, "a list" if isinstance(shape, list) else "a mapping")
 
 
-def field_problems(variable: str, config: Mapping[str, Any], minor: tuple[int, int] | None) -> Iterator[FieldProblem]:
+def field_problems(variable: str, config: Mapping[str, Any], minor: tuple[int, int] | None) -> Iterator[Finding]:
     """Check each field separately. minor: the kubelet's major and minor version, if it is known."""
     yield from _problems(variable, config, FIELDS)
     for name, (major, since) in SINCE.items():
         if name in config and minor and minor < (major, since):
             found = f"{variable} has {name}, which the kubelet ignores before Kubernetes {major}.{since}"
-            yield FieldProblem(found, "Remove it until the cluster is upgraded", ignored=True)
+            yield field_finding(found, "Remove it until the cluster is upgraded", is_ignored=True)
 
 
 # The kubelet's defaults. They apply if evictionHard is not set, or if the configuration merges both.

@@ -6,13 +6,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 
+from ..common.findings import Finding, fatal, warning
 from ..common.next_steps import OR, Manual, NextStep, Playbook, Wait, step_entries
 from .hashes import DataHashes
 from .member_probe import MemberProbe
 from .quorum import LAG_LIMIT, Cluster, Member, quorum
 
+CHECK = "etcd"
 # Fraction of the database quota. At the quota, etcd raises NOSPACE and stops accepting writes.
 QUOTA_WARNING = 0.8
 QUOTA_PREFIX = "uses "
@@ -28,23 +29,14 @@ ALARM_STEPS = {
 ORPHAN_STEP = NextStep("Run ", SITE, ": it completes the join or removes the member")
 
 
-@dataclass(frozen=True)
-class EtcdFinding:
-    """A problem with the cluster or with one member."""
-
-    level: str
-    member: str
-    found: str
-    next_step: str
-
-    def result(self) -> dict[str, object]:
-        """The finding as modules return it."""
-        return {"level": self.level, "member": self.member, "found": self.found, **step_entries(self.next_step)}
+def finding_result(finding: Finding) -> dict[str, object]:
+    """A finding as the etcd modules return it. Its `host` is the member, or "" for the whole cluster."""
+    return {"level": finding.level, "member": finding.host, "found": finding.found, **step_entries(finding.next_step)}
 
 
 def all_findings(
     cluster: Cluster, probes: Mapping[str, MemberProbe], newest: int, hashes: DataHashes
-) -> tuple[EtcdFinding, ...]:
+) -> tuple[Finding, ...]:
     """Collect all findings. `newest` is the highest raft index reported by any member."""
     found = [finding for member in cluster.members for finding in _member_findings(member, probes[member.id], newest)]
     # A member with an alarm is unhealthy, but it still votes.
@@ -55,15 +47,15 @@ def all_findings(
         step = NextStep(
             "Start the missing members", OR, ". If they are permanently lost, run ", Playbook("recover_quorum")
         )
-        found.insert(0, EtcdFinding("fatal", "", text, step))
+        found.insert(0, fatal("", CHECK, text, step))
     versions = sorted({member.version for member in cluster.members if member.version})
     if len(versions) > 1:
         text = f"the members run different versions: {', '.join(versions)}"
-        found.append(EtcdFinding("warning", "", text, "Complete the upgrade"))
+        found.append(warning("", CHECK, text, "Complete the upgrade"))
     return (*found, *data_differences(cluster, hashes))
 
 
-def data_differences(cluster: Cluster, hashes: DataHashes) -> list[EtcdFinding]:
+def data_differences(cluster: Cluster, hashes: DataHashes) -> list[Finding]:
     """Members whose data differs from the others'."""
     if not hashes.differing:
         return []
@@ -73,10 +65,10 @@ def data_differences(cluster: Cluster, hashes: DataHashes) -> list[EtcdFinding]:
     if not hashes.majority:
         text = f"the members have different data {at}, and no majority agrees: {' / '.join(groups)}"
         step = "Change nothing. Compare each side with a verified snapshot, then restore the right one"
-        return [EtcdFinding("fatal", "", text, step)]
+        return [fatal("", CHECK, text, step)]
     step = "Change nothing else. Replace this member: remove it, then rejoin it with an empty data directory"
     text = f"has different data than {groups[0]} {at}"
-    return [EtcdFinding("fatal", names.get(one, one), text, step) for one in sorted(hashes.differing)]
+    return [fatal(names.get(one, one), CHECK, text, step) for one in sorted(hashes.differing)]
 
 
 def alarm_owner(identity: str) -> str:
@@ -84,10 +76,10 @@ def alarm_owner(identity: str) -> str:
     return "the whole cluster" if identity == WHOLE_CLUSTER else f"the removed member {identity}"
 
 
-def stray_alarm_findings(alarms: Iterable[tuple[str, str]]) -> tuple[EtcdFinding, ...]:
+def stray_alarm_findings(alarms: Iterable[tuple[str, str]]) -> tuple[Finding, ...]:
     """Report cluster-wide alarms and those of removed members, which also block writes."""
     return tuple(
-        EtcdFinding("fatal", "", f"the {alarm} alarm of {alarm_owner(identity)} is still active", _stray_step(identity))
+        fatal("", CHECK, f"the {alarm} alarm of {alarm_owner(identity)} is still active", _stray_step(identity))
         for identity, alarm in alarms
     )
 
@@ -114,7 +106,7 @@ def _describe_orphan(member: Member) -> str:
     return f"a {kind} that was added but never started; peer URL {', '.join(member.peer_urls)}"
 
 
-def _member_findings(member: Member, probe: MemberProbe, newest: int) -> list[EtcdFinding]:
+def _member_findings(member: Member, probe: MemberProbe, newest: int) -> list[Finding]:
     name = str(member)
     lag = probe.lag(newest) or 0
     size, quota = probe.number("dbSize") or 0, probe.number("dbSizeQuota") or 0
@@ -144,4 +136,4 @@ def _member_findings(member: Member, probe: MemberProbe, newest: int) -> list[Et
             NextStep("Run ", FREE_SPACE, OR, ", or raise the quota"),
         ),
     )
-    return [EtcdFinding(level, name, text, step) for wrong, level, text, step in checks if wrong]
+    return [Finding(name, CHECK, level, text, step) for wrong, level, text, step in checks if wrong]

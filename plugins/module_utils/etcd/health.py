@@ -13,8 +13,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from ..common.findings import Finding
 from .client import JsonResponse, member_id, to_int
-from .diagnosis import WHOLE_CLUSTER, EtcdFinding, all_findings, stray_alarm_findings
+from .diagnosis import WHOLE_CLUSTER, all_findings, finding_result, stray_alarm_findings
 from .hashes import DataHashes, read_hashes
 from .member_probe import (
     Connect,
@@ -38,7 +39,7 @@ class Sample:
     cluster_id: str = ""
     linearizable: bool = True
     unreachable: tuple[str, ...] = ()
-    findings: tuple[EtcdFinding, ...] = field(default=())
+    findings: tuple[Finding, ...] = field(default=())
     newest_index: int = 0  # highest raft index reported by any member
     hashes: DataHashes = field(default_factory=DataHashes)
     empty: bool | None = None  # holds no Kubernetes objects; None if unknown
@@ -82,7 +83,7 @@ class Sample:
             "hash_revision": self.hashes.revision or None,
             "empty": self.empty,
             "silent_endpoints": list(self.unreachable),
-            "findings": [finding.result() for finding in self.findings],
+            "findings": [finding_result(finding) for finding in self.findings],
         }
 
     def _member_result(self, member: Member) -> dict[str, Any]:

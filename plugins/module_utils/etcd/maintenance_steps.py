@@ -28,7 +28,7 @@ def integrity_problems(sample: Sample) -> tuple[str, ...]:
     checks = (
         (not sample.linearizable, NO_MAJORITY),
         (bool(corrupt), f"{', '.join(corrupt)} has an active {CORRUPT} alarm"),
-        *((True, f"{item.member} {item.found}".strip()) for item in data_differences(sample.cluster, sample.hashes)),
+        *((True, f"{item.host} {item.found}".strip()) for item in data_differences(sample.cluster, sample.hashes)),
     )
     return tuple(text for wrong, text in checks if wrong)
 
@@ -214,7 +214,7 @@ class Disarm(MaintenanceStep):
         reasons = [] if sample.linearizable else [NO_MAJORITY]
         if self.alarm == CORRUPT:
             reasons += [
-                f"{item.member} {item.found}".strip() for item in data_differences(sample.cluster, sample.hashes)
+                f"{item.host} {item.found}".strip() for item in data_differences(sample.cluster, sample.hashes)
             ]
             unknown = [str(m) for m in sample.cluster.voters if m.id not in sample.hashes.by_member]
             reasons += [f"it is not known whether {', '.join(unknown)} has the same data"] if unknown else []

@@ -9,8 +9,9 @@ from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
+from ..common.findings import Finding, fatal
 from ..errors import ApiError, RefusedError, UnreachableError
-from .diagnosis import EtcdFinding
+from .diagnosis import CHECK
 from .member_probe import Connect, MemberList, MemberProbe
 from .split_brain import NEXT_STEP, ClusterView, describe_split, parse_view
 
@@ -34,7 +35,7 @@ def require_one_cluster(endpoints: Sequence[str], listed: MemberList, connect: C
 
 def without_strays(
     listed: MemberList, probes: Mapping[str, MemberProbe], connect: Connect
-) -> tuple[dict[str, MemberProbe], tuple[EtcdFinding, ...]]:
+) -> tuple[dict[str, MemberProbe], tuple[Finding, ...]]:
     """Mark members that serve another cluster as not responding. Return the updated probes and the finding."""
     own = parse_view(listed.response)
     responding = [probe.endpoint for probe in probes.values() if probe.status and probe.endpoint != listed.endpoint]
@@ -49,7 +50,7 @@ def without_strays(
         for identity, probe in probes.items()
     }
     found = describe_split({listed.endpoint: own, **views}.items())
-    return checked, (EtcdFinding("fatal", "", found, NEXT_STEP),)
+    return checked, (fatal("", CHECK, found, NEXT_STEP),)
 
 
 def _read_views(urls: Sequence[str], own: ClusterView, connect: Connect) -> dict[str, ClusterView]:

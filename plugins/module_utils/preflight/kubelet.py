@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Any
 
 from ..addons.names import CLOUD_PROVIDER
-from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.kubelet_checks import cluster_problems, node_problems
 from ..common.kubelet_settings import NEW_CLUSTER_DEFAULTS, SHUTDOWN, KubeletSettings, MachineSize, parse_settings
 from ..common.next_steps import OR, NextStep, SetVariable
@@ -77,7 +77,7 @@ def check_cluster(raw: Mapping[str, Any], version: Version | None, *, is_new: bo
     """A running cluster may have had an unknown field for years, so that is no reason to refuse it."""
     settings, minor = read_settings(raw), (version.major, version.minor) if version else None
     for problem in cluster_problems(settings.cluster_config, minor) if settings else ():
-        level = WARNING if problem.ignored and not is_new else FATAL
+        level = FATAL if is_new else problem.level
         yield Finding("", CHECK, level, problem.found, problem.next_step)
 
 

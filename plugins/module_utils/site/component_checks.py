@@ -14,9 +14,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..cluster.running_settings import SettingProblem, extra_args
+from ..cluster.component_findings import CHECK
+from ..cluster.running_settings import FlagFinding, extra_args
 from ..cluster.setting_documents import API, MANAGER, SCHEDULER, SECTIONS
-from ..common.findings import FATAL, WARNING
+from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.next_steps import OR, NextStep, SetVariable, UnsetVariable
 from ..common.unchecked import items, mapping, rows
 from ..common.yaml_source import load_yaml
@@ -96,8 +97,8 @@ class Configuration:
         return any(f"{path}/".startswith(f"{mount.rstrip('/')}/") for mount in mounts)
 
 
-def _fatal(found: str, next_step: str, flag: str = "") -> SettingProblem:
-    return SettingProblem(FATAL, found, next_step, API, flag)
+def _fatal(found: str, next_step: str, flag: str = "") -> Finding:
+    return FlagFinding("", CHECK, FATAL, found, next_step, API, flag)
 
 
 def _provide(component: str) -> str:
@@ -107,17 +108,17 @@ def _provide(component: str) -> str:
     )
 
 
-def unmounted_files(config: Configuration) -> Iterator[SettingProblem]:
+def unmounted_files(config: Configuration) -> Iterator[Finding]:
     for component in WITH_FILES:
         for flag, value in extra_args(config.cluster, component).items():
             paths = value.split(" /") if READS_FILE.fullmatch(flag) and value.startswith("/") else []
             for path in (f"/{one.lstrip('/')}" for one in paths):
                 if not config.is_visible(component, path):
                     found = f"{component}'s flag --{flag} refers to {path}, which is not in its container"
-                    yield SettingProblem(FATAL, found, _provide(component), component, flag)
+                    yield FlagFinding("", CHECK, FATAL, found, _provide(component), component, flag)
 
 
-def hidden_mounts(config: Configuration) -> Iterator[SettingProblem]:
+def hidden_mounts(config: Configuration) -> Iterator[Finding]:
     """Two volumes at one path make the manifest invalid, and so does a mount point inside a read-only volume."""
     for component in WITH_FILES:
         volumes = config.volumes(component)
@@ -126,10 +127,10 @@ def hidden_mounts(config: Configuration) -> Iterator[SettingProblem]:
             path = posixpath.normpath(volume["mountPath"])
             if path in (*KUBEADM_MOUNTS[component], *owned) or f"{path}/".startswith(f"{ROOT}/"):
                 found = f"{component}'s volume {volume['name']} is mounted at {path}, which is already in use"
-                yield SettingProblem(FATAL, found, f"Choose another mountPath in {components.VOLUMES}")
+                yield fatal("", CHECK, found, f"Choose another mountPath in {components.VOLUMES}")
 
 
-def unreadable_documents(config: Configuration) -> Iterator[SettingProblem]:
+def unreadable_documents(config: Configuration) -> Iterator[Finding]:
     for kind in components.DOCUMENTS:
         document = config.document(kind)
         if document is not None and document.get("kind") != kind.kind:
@@ -137,7 +138,7 @@ def unreadable_documents(config: Configuration) -> Iterator[SettingProblem]:
             yield _fatal(found, f"Correct it in {components.FILES}, or use {kind.variable}")
 
 
-def audit(config: Configuration) -> Iterator[SettingProblem]:
+def audit(config: Configuration) -> Iterator[Finding]:
     flags = config.flags
     has_backend = flags.get("audit-log-path") or flags.get("audit-webhook-config-file")
     if config.document(components.AUDIT) and not has_backend:
@@ -153,7 +154,7 @@ def audit(config: Configuration) -> Iterator[SettingProblem]:
         )
 
 
-def authentication(config: Configuration) -> Iterator[SettingProblem]:
+def authentication(config: Configuration) -> Iterator[Finding]:
     flags, document = config.flags, config.document(components.AUTHENTICATION) or {}
     oidc = sorted(flag for flag in flags if flag.startswith("oidc-"))
     if oidc and flags.get(components.AUTHENTICATION.flag):
@@ -167,7 +168,7 @@ def authentication(config: Configuration) -> Iterator[SettingProblem]:
         yield from _anonymous(mapping(document["anonymous"]), flags)
 
 
-def authentication_version(config: Configuration) -> Iterator[SettingProblem]:
+def authentication_version(config: Configuration) -> Iterator[Finding]:
     version, document = config.cluster.get("kubernetesVersion"), config.document(components.AUTHENTICATION) or {}
     if components.has_authentication_v1(version):
         return
@@ -179,7 +180,7 @@ def authentication_version(config: Configuration) -> Iterator[SettingProblem]:
         yield _fatal(found, "Remove it until the cluster runs 1.34")
 
 
-def _anonymous(anonymous: Mapping[str, Any], flags: Mapping[str, str]) -> Iterator[SettingProblem]:
+def _anonymous(anonymous: Mapping[str, Any], flags: Mapping[str, str]) -> Iterator[Finding]:
     allowed = [condition.get("path") for condition in rows(anonymous.get("conditions"))] or ANONYMOUS_PATHS
     denied = [path for path in ANONYMOUS_PATHS if path not in allowed or anonymous.get("enabled") is not True]
     if denied:
@@ -190,7 +191,7 @@ def _anonymous(anonymous: Mapping[str, Any], flags: Mapping[str, str]) -> Iterat
         yield _fatal(found, SetVariable(ARGS).saying(f"Remove the flag from {ARGS}"))
 
 
-def authorization(config: Configuration) -> Iterator[SettingProblem]:
+def authorization(config: Configuration) -> Iterator[Finding]:
     flags, document = config.flags, config.document(components.AUTHORIZATION)
     legacy = sorted(flag for flag in flags if re.match("authorization-(mode|policy-file|webhook-)", flag))
     if legacy and flags.get(components.AUTHORIZATION.flag):
@@ -212,17 +213,17 @@ def authorization(config: Configuration) -> Iterator[SettingProblem]:
         yield from _webhook(config, authorizer, before_rbac="RBAC" not in types[:number])
 
 
-def _webhook(config: Configuration, authorizer: Mapping[str, Any], *, before_rbac: bool) -> Iterator[SettingProblem]:
+def _webhook(config: Configuration, authorizer: Mapping[str, Any], *, before_rbac: bool) -> Iterator[Finding]:
     webhook, name = mapping(authorizer.get("webhook")), authorizer.get("name")
     path = mapping(webhook.get("connectionInfo")).get("kubeConfigFile")
     if path and not config.is_visible(API, str(path)):
         yield _fatal(f"the authorizer {name} refers to {path}, which is not in the container", _provide(API))
     if before_rbac and webhook.get("failurePolicy") == "Deny" and not webhook.get("matchConditions"):
         found = f"while the webhook {name} is down, the API denies even health checks and administrators"
-        yield SettingProblem(WARNING, found, "Limit it with matchConditions, or list it after Node and RBAC")
+        yield warning("", CHECK, found, "Limit it with matchConditions, or list it after Node and RBAC")
 
 
-def admission(config: Configuration) -> Iterator[SettingProblem]:
+def admission(config: Configuration) -> Iterator[Finding]:
     document = config.document(components.ADMISSION)
     plugins = {str(plugin.get("name")): plugin for plugin in rows((document or {}).get("plugins"))}
     enabled, disabled = config.listed("enable-admission-plugins"), config.listed("disable-admission-plugins")
@@ -244,7 +245,7 @@ def admission(config: Configuration) -> Iterator[SettingProblem]:
         yield from _plugin(config, name, plugin)
 
 
-def _plugin(config: Configuration, name: str, plugin: Mapping[str, Any]) -> Iterator[SettingProblem]:
+def _plugin(config: Configuration, name: str, plugin: Mapping[str, Any]) -> Iterator[Finding]:
     own = mapping(plugin.get("configuration"))
     folder = posixpath.dirname(config.flags[components.ADMISSION.flag])
     relative = posixpath.join(folder, str(plugin["path"])) if plugin.get("path") else ""
@@ -258,12 +259,12 @@ def _plugin(config: Configuration, name: str, plugin: Mapping[str, Any]) -> Iter
         yield _fatal(found, f"Exempt the namespace kube-system, or use {components.POD_SECURITY}, which does so")
 
 
-def tolerations(config: Configuration) -> Iterator[SettingProblem]:
+def tolerations(config: Configuration) -> Iterator[Finding]:
     is_set = any(flag in config.flags for flag in TOLERATION_FLAGS)
     if is_set and "DefaultTolerationSeconds" in config.listed("disable-admission-plugins"):
         found = "the toleration time has no effect, because the admission plugin DefaultTolerationSeconds is disabled"
-        yield SettingProblem(
-            WARNING, found, SetVariable(ARGS).saying(f"Remove the plugin from disable-admission-plugins in {ARGS}")
+        yield warning(
+            "", CHECK, found, SetVariable(ARGS).saying(f"Remove the plugin from disable-admission-plugins in {ARGS}")
         )
 
 
@@ -282,7 +283,7 @@ CHECKS = (
 
 def check_configuration(
     cluster: Mapping[str, Any], files: Mapping[str, bytes], patches: Mapping[str, str] | None = None
-) -> list[SettingProblem]:
+) -> list[Finding]:
     """The problems never quote a file's content, except for names and paths."""
     return [problem for check in CHECKS for problem in check(Configuration(cluster, files, patches or {}))]
 
@@ -294,16 +295,16 @@ def host_paths(cluster: Mapping[str, Any]) -> list[str]:
     return sorted({str(one["hostPath"]) for one in custom if not str(one.get("pathType")).endswith("OrCreate")})
 
 
-def unused_etcd_variables(given: Mapping[str, Any], *, external: bool) -> Iterator[SettingProblem]:
+def unused_etcd_variables(given: Mapping[str, Any], *, external: bool) -> Iterator[Finding]:
     """given: the values of the variables that apply to only one topology."""
     if external and given.get("kube_control_plane_etcd_args"):
         found = "kube_control_plane_etcd_args applies only to stacked etcd, but this etcd is external"
         remove = UnsetVariable("kube_control_plane_etcd_args").saying("Remove it")
         instead = SetVariable("etcd_extra_env").saying("For the machines in the group etcd, use etcd_extra_env")
-        yield SettingProblem(FATAL, found, NextStep(remove, ". ", instead))
+        yield fatal("", CHECK, found, NextStep(remove, ". ", instead))
     if not external and given.get("etcd_extra_env"):
         found = "etcd_extra_env has no effect, because etcd is stacked"
         instead = SetVariable("kube_control_plane_etcd_args").saying("set the flags in kube_control_plane_etcd_args")
-        yield SettingProblem(
-            WARNING, found, NextStep(UnsetVariable("etcd_extra_env").saying("Remove it"), ", and ", instead)
+        yield warning(
+            "", CHECK, found, NextStep(UnsetVariable("etcd_extra_env").saying("Remove it"), ", and ", instead)
         )

@@ -9,8 +9,8 @@ from collections.abc import Callable, Mapping
 from dataclasses import asdict
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_settings import SettingProblem
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.component_findings import CHECK
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import fatal
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.flag_values import SettingError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.unchecked import mapping
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import decode, digests
@@ -30,7 +30,7 @@ def rejected(error: BaseException) -> dict[str, Any]:
         cause = cause.__cause__ or cause.__context__
     if cause is None:
         return {}
-    return {"problems": [asdict(SettingProblem(FATAL, f"{cause.where}: {cause.found}", cause.next_step))]}
+    return {"problems": [asdict(fatal("", CHECK, f"{cause.where}: {cause.found}", cause.next_step))]}
 
 
 def checked(desired: Mapping[str, Any], value_of: Callable[[str], Any]) -> dict[str, Any]:

@@ -145,7 +145,7 @@ def test_alarms_have_a_next_step() -> None:
     sample = subject.build_sample(
         listed("cp1", "cp2"), probes(cp1=well(), cp2=well()), [("1", "NOSPACE"), ("2", "CORRUPT")]
     )
-    steps = {item.member: item.next_step for item in sample.findings if item.member}
+    steps = {item.host: item.next_step for item in sample.findings if item.host}
     assert "quorum.kubeadm.free_etcd_space -i INVENTORY" in steps['"cp1"']
     assert "replace" in steps['"cp2"']
 
@@ -166,7 +166,7 @@ def test_a_member_with_different_data_is_unhealthy_and_named() -> None:
     sample = subject.build_sample(listed("cp1", "cp2", "cp3"), three, [], hashes=hashes)
     assert [member.healthy for member in sample.members] == [True, False, True]
     (finding,) = sample.findings
-    assert (finding.level, finding.member) == ("fatal", '"cp2"')
+    assert (finding.level, finding.host) == ("fatal", '"cp2"')
     assert finding.found == 'has different data than "cp1", "cp3" at revision 90'
     result = sample.result()
     assert [member["hash"] for member in result["members"]] == [7, 8, 7]

@@ -85,7 +85,7 @@ def test_an_api_that_is_no_longer_served_may_stay_in_the_runtime_config(series: 
 
 def test_a_kubelet_field_of_a_later_release_is_reported() -> None:
     config = {"mergeDefaultEvictionSettings": True}
-    assert [problem.ignored for problem in field_problems("config", config, (1, 32))] == [True]
+    assert [problem.level for problem in field_problems("config", config, (1, 32))] == ["warning"]
     assert list(field_problems("config", config, (1, 33))) == []
 
 
