@@ -60,6 +60,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import LOAD_BALANCER
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.systemd import ENABLED
@@ -85,7 +86,7 @@ def read_machine(host: Host, params: dict[str, Any], *, check_mode: bool) -> dic
             name: {"active": "active" if unit.is_running else unit.active, "starts_at_boot": unit.enabled in ENABLED}
             for name, unit in units.items()
         },
-        "backends_up": servers_in_service() if health.BALANCER in params["roles"] else 0,
+        "backends_up": servers_in_service() if LOAD_BALANCER in params["roles"] else 0,
     }
     if params["reboot_reasons"]:
         machine["reboot_reasons"], machine["reboot_check_problem"] = reboot_reasons(host, package_manager(host))

@@ -60,7 +60,7 @@ def strings(node: ast.AST) -> Iterator[str]:
 @cache
 def named_by_plans() -> dict[str, str]:
     """Every string in the plugins that is a whole name with the prefix kube_, and a file that has it."""
-    found = {}
+    found: dict[str, str] = {}
     for path in sorted((ROOT / "plugins").rglob("*.py")):
         text = path.read_text()
         if '"kube_' in text and not any(part in path.as_posix() for part in NOT_PLANS):

@@ -16,7 +16,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots i
     key_file,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates import inventory as certificates
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import machine_roles, pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import STATIC_PODS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 Documents = list[dict[str, Any]]
 CA = certificates.CLUSTER_CA.path
 HAPROXY_CA = certificates.LOAD_BALANCER_CERTIFICATES[0].path
-ROLES = (certificates.CONTROL_PLANE, certificates.ETCD)
+ROLES = (machine_roles.CONTROL_PLANE, machine_roles.ETCD)
 LOCATIONS = {location.name: location for location in certificates.certificate_locations(ROLES)}
 
 

@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import role_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.removal.plan import (
     RemovalInputs,
     RemovalPlan,
@@ -156,7 +157,7 @@ class Removal:
         lost = self.away | self.broken
         made = RemovalInputs(
             names=named,
-            groups=groups,
+            groups={role_of(key): hosts for key, hosts in groups.items()},
             addresses={name: self.address(name) for name in looked},
             hosts={name: self.facts(name) for name in looked if name not in lost},
             unreachable={name: "no route to host" for name in looked if name in self.away},

@@ -8,13 +8,11 @@ from datetime import UTC, datetime
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import CONTROL_PLANE, ETCD, WORKER
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import RollOptions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import (
-    CONTROL_PLANE,
-    ETCD,
-    WORKER,
     ApiNode,
     ApiStatus,
     BalancerBackend,

@@ -15,6 +15,7 @@ from typing import Any
 from ..cluster.foreign_vip import CHECK, foreign_balancers, takeover_step
 from ..common.addresses import is_address
 from ..common.findings import Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER
 from ..common.next_steps import (
     OR,
     THEN_RERUN,
@@ -30,7 +31,7 @@ from ..common.next_steps import (
 from ..common.text_tables import host_list
 from ..load_balancer.vip import interface_for, vrid
 from ..operation.plan import OperationPlan
-from ..operation.snapshot import BALANCER, CONTROL_PLANE, ClusterSnapshot, Machine
+from ..operation.snapshot import ClusterSnapshot, Machine
 from .balancer_config import OriginalBalancer
 from .balancer_files import BRIDGED, MANAGED, ORIGINAL
 
@@ -66,7 +67,7 @@ class VipRequest:
     @property
     def listed(self) -> dict[str, Balancer]:
         """The machines in kube_lb. The VIP's holder comes last, so that the VIP moves once in each stage."""
-        names = sorted(self.cluster.names(BALANCER), key=lambda name: name in self.holders)
+        names = sorted(self.cluster.names(LOAD_BALANCER), key=lambda name: name in self.holders)
         return {name: self.balancers[name] for name in names if name in self.balancers}
 
     @property
@@ -95,9 +96,9 @@ def _inventory(request: VipRequest) -> Iterator[Finding]:
     if not is_address(cluster.vip):
         step = NextStep(SetVariable("kube_vip"), " to the VIP, and kube_control_plane_endpoint to its name")
         yield fatal("", CHECK, "kube_vip is not an IP address", step)
-    for name in (name for name in serving if name not in cluster.names(BALANCER)):
+    for name in (name for name in serving if name not in cluster.names(LOAD_BALANCER)):
         yield fatal(name, CHECK, "its keepalived also serves the VIP, but it is not in kube_lb", takeover_step(serving))
-    if not serving and not cluster.names(BALANCER):
+    if not serving and not cluster.names(LOAD_BALANCER):
         step = AddHost("HOST", "kube_lb").saying("Add the machines that serve the VIP to kube_lb")
         yield fatal("", CHECK, "kube_lb is empty", step)
 
@@ -105,7 +106,7 @@ def _inventory(request: VipRequest) -> Iterator[Finding]:
 def _reachable(request: VipRequest) -> Iterator[Finding]:
     for machine in request.cluster.machines:
         found = f"it could not be read: {machine.problem or 'its load balancer files are unknown'}"
-        if BALANCER in machine.roles and machine.name not in request.balancers:
+        if LOAD_BALANCER in machine.roles and machine.name not in request.balancers:
             lost = RemoveHost(machine.name, "kube_lb").saying(". If it will never return, take it out of kube_lb")
             yield fatal(machine.name, CHECK, found, NextStep(Manual("Make it reachable", machine.name), OR, lost))
         elif machine.problem:
@@ -153,7 +154,7 @@ def _original(request: VipRequest, machine: Machine, original: OriginalBalancer)
     if original.interface != (balancer.interface or interface_for(vip, machine.report["addresses"])):
         step = NextStep(SetVariable("kube_vip_interface", original.interface, name), " for this host")
         yield fatal(name, CHECK, f"keepalived puts the VIP on {original.interface}, but kube_lb would not", step)
-    known = {own.address for one in request.cluster.having(BALANCER) for own in one.facts.addresses}
+    known = {own.address for one in request.cluster.having(LOAD_BALANCER) for own in one.facts.addresses}
     if others := [peer for peer in original.unicast_peers if peer not in known]:
         step = NextStep(AddHost("HOST", "kube_lb").saying("Add them"), OR, ", or remove them from unicast_peer")
         yield fatal(name, CHECK, f"keepalived has peers that are not in kube_lb: {', '.join(others)}", step)

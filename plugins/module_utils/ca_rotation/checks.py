@@ -7,9 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER, LOAD_BALANCER_CERTIFICATES, MONITOR
+from ..certificates.inventory import LOAD_BALANCER_CERTIFICATES
 from ..common import pem, x509
 from ..common.findings import Finding, fatal
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR
 from ..common.next_steps import (
     OR,
     THEN_RERUN,

@@ -8,9 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from ..certificates.inventory import CONTROL_PLANE
 from ..common import pem, x509
 from ..common.findings import Finding, warning
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.next_steps import Manual, NextStep, Playbook
 from ..common.times import format_time
 from .checks import CHECK

@@ -9,9 +9,10 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from ..certificates.inventory import CONTROL_PLANE, ETCD, PKI
+from ..certificates.inventory import PKI
 from ..common import pem
 from ..common.host_choice import best_host
+from ..common.machine_roles import CONTROL_PLANE, ETCD
 from ..common.next_steps import Playbook
 from ..common.x509 import expiry_of
 from ..operation.snapshot import Machine

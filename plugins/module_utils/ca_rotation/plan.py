@@ -9,8 +9,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER, LOCAL_PROXY, MONITOR
+from ..certificates.inventory import LOCAL_PROXY
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR
 from ..common.next_steps import NextStep, Playbook
 from ..common.times import format_minute
 from ..common.x509 import expiry_of

@@ -9,9 +9,10 @@ import ssl
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from ..certificates.inventory import CONTROL_PLANE, ETCD, ETCD_PORT, KUBELET_PORT, SCHEDULER, WORKER
+from ..certificates.inventory import ETCD_PORT, KUBELET_PORT, SCHEDULER
 from ..common.host_timeouts import scaled
 from ..common.http_client import Connection, answered, client_context, connect, present, ready_url, unverified_context
+from ..common.machine_roles import CONTROL_PLANE, ETCD, WORKER
 from ..common.memory_file import private_path
 from ..host.component_health import health_url
 from ..kube.client import KubeApi

@@ -14,7 +14,8 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
-from ..certificates.inventory import CONTROL_PLANE, ETCD, ROTATION_RECORD
+from ..certificates.inventory import ROTATION_RECORD
+from ..common.machine_roles import CONTROL_PLANE, ETCD
 from ..common.next_steps import Manual, NextStep, Rerun
 from ..errors import RefusedError
 

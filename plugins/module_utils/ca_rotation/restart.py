@@ -11,7 +11,8 @@ import time
 from collections.abc import Callable, Mapping
 from functools import partial
 
-from ..certificates.inventory import CONTROL_PLANE, CONTROLLER_MANAGER, ETCD, LOAD_BALANCER, MONITOR
+from ..certificates.inventory import CONTROLLER_MANAGER
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR
 from ..common.polling import wait
 from ..errors import CommandError
 from ..host.file_cache import json_object

@@ -9,7 +9,8 @@ from collections.abc import Collection
 from dataclasses import dataclass
 
 from ..certificates import inventory as table
-from ..certificates.inventory import CA_CHAIN, CONTROL_PLANE, ETCD, FORMER_CAS, LOAD_BALANCER, MONITOR, PKI, WORKER
+from ..certificates.inventory import CA_CHAIN, FORMER_CAS, PKI
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR, WORKER
 from ..kubeadm.static_pods import COMPONENTS
 from .record import CLUSTER_CA, ETCD_CA, FRONT_PROXY, KEY_HOLDERS, SERVICE_ACCOUNT
 

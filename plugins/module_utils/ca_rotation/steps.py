@@ -11,8 +11,9 @@ from collections.abc import Mapping, Sequence
 from functools import cached_property, partial
 from typing import Any
 
-from ..certificates.inventory import CONTROL_PLANE, CONTROLLER_MANAGER, FORMER_CAS, ROTATION_RECORD
+from ..certificates.inventory import CONTROLLER_MANAGER, FORMER_CAS, ROTATION_RECORD
 from ..common import pem
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.polling import wait
 from ..common.urls import https_url
 from ..common.x509 import expiry_of, is_issued_by

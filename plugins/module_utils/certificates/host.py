@@ -18,6 +18,7 @@ from typing import Any
 
 from ..common import x509 as pki
 from ..common.host_timeouts import scaled
+from ..common.machine_roles import CONTROL_PLANE, WORKER
 from ..common.next_steps import NextStep, Playbook
 from ..common.paths import KUBELET_CONF
 from ..errors import InputError, KubeadmError
@@ -40,14 +41,12 @@ from .chain import append_chain
 from .host_renewal_plan import MARKER_ACTION, CaStatus, InstalledCertificate, KubeletCredentials, RenewalFacts
 from .inventory import (
     CA,
-    CONTROL_PLANE,
     KUBEADM,
     KUBECONFIG,
     KUBELET_PKI,
     ON_ETCD,
     PKI,
     ROTATION_RECORD,
-    WORKER,
     CertificateLocation,
     certificate_locations,
     key_path,

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from typing import Any
 
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.next_steps import OR, NextStep, Playbook, alternatives_of, step_entries
 from ..common.times import format_minute
 from ..common.x509 import comparable_name
@@ -22,7 +23,7 @@ from ..host.second_manifests import SecondManifest
 from ..host.second_manifests import refusals as manifest_refusals
 from ..kubeadm.lifetimes import parse_duration
 from ..kubeadm.static_pods import API, COMPONENTS, ETCD
-from .inventory import CONTROL_PLANE, KUBEADM, ON_ETCD, CertificateLocation
+from .inventory import KUBEADM, ON_ETCD, CertificateLocation
 from .unfinished_rotation import EXTEND
 
 API_SERVER_CERTIFICATE = "apiserver"

@@ -11,6 +11,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, replace
 
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR, WORKER
 from ..common.paths import CA_ROTATION, HAPROXY_CA_FILE, HAPROXY_CONFIG
 
 KUBERNETES_DIR = "/etc/kubernetes"
@@ -22,12 +23,9 @@ CA_CHAIN, FORMER_CAS = f"{PKI}/ca-chain.crt", f"{PKI}/ca-former.crt"
 ROTATION_RECORD = CA_ROTATION
 ROTATION_CONFIG_MAP = "/api/v1/namespaces/kube-system/configmaps/quorum-kubeadm-ca-rotation"
 
-# Roles of a host. With both CONTROL_PLANE and ETCD, etcd is stacked. With ETCD alone, it runs as a service.
-CONTROL_PLANE, WORKER, ETCD, LOAD_BALANCER = "control_plane", "worker", "etcd", "load_balancer"
-MONITOR = "monitor"
-ROLES = (CONTROL_PLANE, WORKER, ETCD, LOAD_BALANCER, MONITOR)
-# A node that runs a local proxy. The host's files decide this, because the inventory may be ahead of change_endpoint,
-# and a proxy that misses a new CA cuts off its node.
+# With both roles CONTROL_PLANE and ETCD, a host's etcd is stacked. With ETCD alone, it runs as a service.
+# LOCAL_PROXY is an additional role for a node that runs a local proxy. The host's files decide this, because the
+# inventory may be ahead of change_endpoint, and a proxy that misses a new CA cuts off its node.
 LOCAL_PROXY = "local_proxy"
 
 # The kind of content at a path. A MEMORY certificate is only served and has no file.

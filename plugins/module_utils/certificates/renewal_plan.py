@@ -15,10 +15,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..common.machine_roles import CONTROL_PLANE, ETCD, WORKER
 from ..common.next_steps import OR, Manual, NextStep, Playbook, read_step
 from ..etcd.quorum import quorum
 from .host_renewal_plan import CLIENTS, FILES, JOIN, PODS, PROOF
-from .inventory import CONTROL_PLANE, ETCD, WORKER
 
 NOTHING, ROLLING, EXPIRED = "nothing", "rolling", "expired"
 # No component needs these.

@@ -14,6 +14,7 @@ from datetime import datetime, timezone
 from typing import Any
 from urllib.parse import urlsplit
 
+from ..common.machine_roles import ETCD
 from ..common.next_steps import NextStep, Playbook
 from ..common.urls import https_url
 from ..errors import InputError
@@ -37,7 +38,6 @@ from ..run_lock.lock import LockHolder, RunIdentity
 from .host import RenewalHost, RenewalSettings
 from .host_renewal_plan import HostRenewalPlan, RenewalFacts
 from .host_renewal_run import RenewalRunner
-from .inventory import ETCD
 from .timer_kubelets import ApprovalReport, approve_kubelets, requests_certificates
 from .timer_plan import TIMER_STAGES, UNIT, TimerConfig
 from .timer_safety import ClusterClients, RestartSafetyCheck

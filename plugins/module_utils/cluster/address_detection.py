@@ -15,13 +15,14 @@ from typing import Any
 
 from ..common.addresses import first, is_address, parse_address, split
 from ..common.findings import FATAL, WARNING, Finding
+from ..common.machine_roles import CONTROL_PLANE, ETCD, ROLES, WORKER
 from ..common.next_steps import OR, NextStep, SetVariable
 from .address_candidates import Candidate, candidates, choose_one, next_to, without_duplicates
 
 CHECK = "node-ip"
-NODE_ROLES = frozenset({"control_plane", "worker"})
-CORE_ROLES = frozenset({"control_plane", "etcd"})
-EVERY_ROLE = NODE_ROLES | CORE_ROLES | {"load_balancer", "monitor"}
+NODE_ROLES = frozenset({CONTROL_PLANE, WORKER})
+CORE_ROLES = frozenset({CONTROL_PLANE, ETCD})
+EVERY_ROLE = frozenset(ROLES)
 # The records that have names, the best one first. Only a Node has both addresses of a dual-stack machine.
 NAMED_RECORDS = ("nodes", "etcd", "backends")
 # These write no address of another machine anywhere, and must work however many machines are down.
@@ -180,7 +181,7 @@ class AddressDetection:
         """keepalived lists its peers without names. If one host and one address remain, they belong together."""
         missing, taken = self.missing, {*self._taken(), *map(first, self._recorded.values())}
         for name in (name for name in missing if name in self._search.problems):
-            roles = set(self._roles(name)) - {"worker"}
+            roles = set(self._roles(name)) - {WORKER}
             unclaimed = self._peers(name) - taken
             if len(unclaimed) == 1 and [other for other in missing if roles & set(self._roles(other))] == [name]:
                 self.addresses[name] = unclaimed.pop()

@@ -12,12 +12,12 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
 from ..common.findings import Finding, fatal
+from ..common.machine_roles import CONTROL_PLANE, ETCD, WORKER
 from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, RemoveHost, Rerun, Shell
 from ..host.operations import ADOPTION
 from ..host.other_tools import OtherTool
 from ..host.software_origin import ETCD_UNIT, KUBEADM, KUBELET_UNIT, SoftwareOrigin, foreign_reason
 from .facts import KubernetesFacts, NodeInfo
-from .inputs import CONTROL_PLANE, ETCD, WORKER
 
 CHECK = "other-tool"
 # Every release of this collection sets this API server flag.

@@ -16,6 +16,7 @@ from ..common import validators as read
 from ..common.addresses import Address, Network, parse_address
 from ..common.findings import Finding, fatal
 from ..common.kubelet_values import node_config
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, WORKER, role_of
 from ..common.next_steps import OR, NextStep, SetVariable
 from ..common.urls import host_port
 from ..common.version import Version
@@ -30,13 +31,12 @@ from .layout import given_address
 from .limits import RULES, PreflightRules
 from .running_settings import ControlPlaneSettings, parse_settings
 
-CONTROL_PLANE, WORKER, LB, ETCD = "control_plane", "worker", "lb", "etcd"
-GROUPS = (CONTROL_PLANE, WORKER, LB, ETCD)
+GROUPS = (CONTROL_PLANE, WORKER, LOAD_BALANCER, ETCD)
 # These have no safe default, or must be the same on all hosts for the checks to be valid.
 REQUIRED = ("kube_version", "kube_vip", "kube_pod_cidr", "kube_service_cidr")
 # The default of the kube_lb role.
 LB_HEALTH_PORT = 8405
-GROUP_NAMES = {CONTROL_PLANE: "kube_control_plane", WORKER: "kube_node", LB: "kube_lb", ETCD: "etcd"}
+GROUP_NAMES = {CONTROL_PLANE: "kube_control_plane", WORKER: "kube_node", LOAD_BALANCER: "kube_lb", ETCD: "etcd"}
 RIGHT_ADDRESS = NextStep(SetVariable("kube_node_ip"), " to the address that the other machines reach")
 
 
@@ -284,7 +284,7 @@ def _host(name: str, raw: Mapping[str, Any], findings: list[Finding]) -> HostInp
     node_ip, second_ip = [*_node_ips(name, raw, findings), "", ""][:2]
     return HostInputs(
         name=name,
-        groups=frozenset(str(group) for group in raw.get("groups") or []),
+        groups=frozenset(role_of(str(key)) for key in raw.get("groups") or []),
         node_ip=node_ip,
         second_ip=second_ip,
         address_source=_address_source(raw),

@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..common import machine_roles
 from ..common.addresses import first
 from ..common.input_types import as_names, as_version
 from ..common.urls import https_url, with_port
@@ -116,11 +117,11 @@ def _host_roles(groups: Mapping[str, Sequence[str]], etcd_leaving: Iterable[str]
     planes = _members(groups, PLANES, [])
     roles = _roles(
         {
-            "control_plane": planes,
-            "worker": _members(groups, WORKERS, planes),
-            "etcd": _members(groups, ETCD, etcd_leaving) if groups.get(ETCD) else planes,
-            "load_balancer": _members(groups, BALANCERS, []),
-            "monitor": _members(groups, MONITORS, []),
+            machine_roles.CONTROL_PLANE: planes,
+            machine_roles.WORKER: _members(groups, WORKERS, planes),
+            machine_roles.ETCD: _members(groups, ETCD, etcd_leaving) if groups.get(ETCD) else planes,
+            machine_roles.LOAD_BALANCER: _members(groups, BALANCERS, []),
+            machine_roles.MONITOR: _members(groups, MONITORS, []),
         }
     )
     return {**{name: ["etcd"] for name in _members(groups, ETCD, [])}, **roles}
@@ -186,10 +187,10 @@ def make_layout(groups: Mapping[str, Sequence[str]], variables: Variables, given
         control_planes=control_planes,
         workers=workers,
         members={
-            "control_plane": control_planes,
-            "worker": _members(groups, WORKERS, leaving),
-            "lb": balancers,
-            "etcd": etcd,
+            machine_roles.CONTROL_PLANE: control_planes,
+            machine_roles.WORKER: _members(groups, WORKERS, leaving),
+            machine_roles.LOAD_BALANCER_KEY: balancers,
+            machine_roles.ETCD: etcd,
         },
         nodes=[*control_planes, *workers],
         load_balancers=balancers,
@@ -202,10 +203,10 @@ def make_layout(groups: Mapping[str, Sequence[str]], variables: Variables, given
         control_plane_addresses=plane_addresses,
         roles=_roles(
             {
-                "control_plane": control_planes,
-                "worker": [name for name in workers if name in with_other_roles],
-                "etcd": members,
-                "load_balancer": balancers,
+                machine_roles.CONTROL_PLANE: control_planes,
+                machine_roles.WORKER: [name for name in workers if name in with_other_roles],
+                machine_roles.ETCD: members,
+                machine_roles.LOAD_BALANCER: balancers,
             }
         ),
         host_roles=host_roles,

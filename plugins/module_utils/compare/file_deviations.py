@@ -13,6 +13,7 @@ from dataclasses import replace
 from itertools import zip_longest
 
 from ..cluster.running_settings import flags_of
+from ..common.machine_roles import CONTROL_PLANE, WORKER
 from ..common.next_steps import CONTROLLER, Manual, NextStep, Playbook, Shell
 from ..common.paths import KUBELET_CONF, REPLACED, STATIC_PODS
 from ..common.report_rows import names
@@ -35,7 +36,7 @@ from .deviation import (
     sed_replacement,
 )
 from .host_files import FINGERPRINT
-from .peers import CONTROL_PLANE, WORKER, ComparedHost, peers_of
+from .peers import ComparedHost, peers_of
 
 # A node can work without some of the files in these directories.
 _OPTIONAL = ("/opt/cni/bin/", "/etc/default/", "/etc/sysconfig/", "/etc/containerd/certs.d/", "/usr/local/")

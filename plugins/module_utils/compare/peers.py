@@ -11,15 +11,15 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..cluster.facts import NodeInfo
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, WORKER
 from ..host import config_catalog as catalog
 
-CONTROL_PLANE, WORKER, MEMBER, BALANCER = "control_plane", "worker", "etcd", "load_balancer"
 # Many hosts that fail at once share a cause, so a few of them are enough.
 MAX_FAILING, HEALTHY_PER_ROLE = 8, 3
 _ROLES = {
     **dict.fromkeys((catalog.API_SERVER, catalog.CONTROLLERS, catalog.SCHEDULER), (CONTROL_PLANE,)),
-    **dict.fromkeys((catalog.HAPROXY, catalog.KEEPALIVED), (BALANCER,)),
-    catalog.ETCD: (MEMBER,),
+    **dict.fromkeys((catalog.HAPROXY, catalog.KEEPALIVED), (LOAD_BALANCER,)),
+    catalog.ETCD: (ETCD,),
 }
 _NODES = (CONTROL_PLANE, WORKER)
 
@@ -66,7 +66,7 @@ def choose_hosts(roles: Mapping[str, Sequence[str]], failing: Sequence[str], pre
     healthy = sorted(set(roles) - set(failing), key=lambda name: (name not in preferred, name))
     chosen += [name for name in healthy if WORKER in roles[name]][:HEALTHY_PER_ROLE]
     # Every request passes through these, so a failure anywhere can have its cause there.
-    chosen += [name for name in roles if {CONTROL_PLANE, MEMBER, BALANCER}.intersection(roles[name])]
+    chosen += [name for name in roles if {CONTROL_PLANE, ETCD, LOAD_BALANCER}.intersection(roles[name])]
     return list(dict.fromkeys(chosen))
 
 

@@ -17,7 +17,7 @@ from ..common.urls import https_url
 from ..errors import ApiError, RefusedError, UnreachableError
 from ..kube.client import KubeApi, node_path
 from ..kube.node import read_node
-from ..kube.workloads import CONTROL_PLANE
+from ..kube.workloads import CONTROL_PLANE_LABEL
 
 # HAProxy needs two good checks before it uses a server again, and the clients must reconnect.
 STABLE_SECONDS = 10.0
@@ -36,7 +36,7 @@ class ApiServers:
     def problem(self) -> str:
         """Why not all of them are ready, or ""."""
         try:
-            nodes = self.connect(self.endpoints).list(node_path(), {"labelSelector": CONTROL_PLANE})
+            nodes = self.connect(self.endpoints).list(node_path(), {"labelSelector": CONTROL_PLANE_LABEL})
         except (ApiError, UnreachableError) as exc:
             return f"the control planes cannot be listed: {exc.found}"
         unready = [node.name for node in map(read_node, nodes) if not (node.address and self._is_ready(node.address))]

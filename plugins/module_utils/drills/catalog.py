@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER, WORKER
 from ..kubeadm.static_pods import API, COMPONENTS
 
-CONTROL_PLANE, LOAD_BALANCER, WORKER = "control_plane", "load_balancer", "worker"
 # A worker or a control plane.
 NODE = "node"
 INGRESS, PARTITION = "ingress", "partition"

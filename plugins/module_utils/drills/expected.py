@@ -10,8 +10,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass, fields, replace
 from typing import Any
 
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER
 from ..host.manifest_flags import flag
-from .catalog import CONTROL_PLANE, INGRESS, LOAD_BALANCER, Drill
+from .catalog import INGRESS, Drill
 
 SECONDS = {"us": 1e-6, "ms": 1e-3, "": 1e-3, "s": 1.0, "m": 60.0}
 # The longest gaps measured in the container lab on a busy host, during the failure and during recovery. They

@@ -10,12 +10,13 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ..common.findings import FATAL, WARNING, Finding
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER
 from ..common.next_steps import OR, NextStep, Playbook, Rerun
 from ..common.report_rows import Row
 from ..errors import InputError
 from ..host.operations import END_DRILL
 from ..operation.plan import OperationPlan
-from .catalog import CONTROL_PLANE, DRILLS, LOAD_BALANCER, MAX_SECONDS, MIN_SECONDS, NODE, Drill
+from .catalog import DRILLS, MAX_SECONDS, MIN_SECONDS, NODE, Drill
 from .checks import DrillFacts, check_cluster
 from .expected import ExpectedGap, FailoverSettings, expected_gap
 from .ingress import IngressFacts, check_ingress

@@ -13,12 +13,13 @@ from collections.abc import Iterator, Sequence
 from ..common.addresses import LOCAL_HOSTS, is_address
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.lost_machine import reach_or, remove_first
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER
 from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Playbook, RemoveHost, Rerun, SetVariable, Wait
 from ..common.text_tables import host_list
 from ..common.urls import split_endpoint
 from ..load_balancer.endpoint_change import Endpoint, EndpointChange
 from ..load_balancer.endpoint_record import RETIRING
-from .facts import CONTROL_PLANE, LOAD_BALANCER, EndpointFacts, EndpointMachine, EndpointRequest
+from .facts import EndpointFacts, EndpointMachine, EndpointRequest
 from .names import COMPONENT_CONFS, OTHER_CA, REACHED
 
 CHECK = "endpoint"

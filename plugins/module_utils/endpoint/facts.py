@@ -10,12 +10,11 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ..common.addresses import LOCAL_HOSTS, is_address
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER
 from ..common.urls import host_port, split_endpoint, with_port
 from ..common.x509 import comparable_name
 from ..load_balancer.endpoint_change import Endpoint, EndpointChange, latest_change
 from ..operation.snapshot import Machine
-
-CONTROL_PLANE, WORKER, LOAD_BALANCER = "control_plane", "worker", "load_balancer"
 
 
 @dataclass(frozen=True)

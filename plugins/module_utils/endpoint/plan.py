@@ -11,6 +11,7 @@ from functools import cached_property
 from typing import Any
 
 from ..common.findings import Finding, fatal
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER, WORKER
 from ..common.next_steps import Manual, NextStep, Playbook
 from ..common.text_tables import host_list
 from ..common.urls import host_port, split_endpoint
@@ -21,14 +22,7 @@ from ..operation.plan import OperationPlan
 from . import checks
 from .cluster import NETWORKS
 from .edits import has_names
-from .facts import (
-    CONTROL_PLANE,
-    LOAD_BALANCER,
-    WORKER,
-    EndpointFacts,
-    EndpointMachine,
-    EndpointRequest,
-)
+from .facts import EndpointFacts, EndpointMachine, EndpointRequest
 from .names import ADMIN_CONFS, KUBELET_CONF
 from .references import hosts_of, retired_addresses
 

@@ -21,7 +21,7 @@ from .client import KubeApi, node_path
 from .endpoint_query import open_query, send_query
 from .lease_extension import HEARTBEAT, Connect, NodeLease, extend_leases, read_leases
 from .node_heartbeat import SILENT_SECONDS
-from .workloads import CONTROL_PLANE
+from .workloads import CONTROL_PLANE_LABEL
 
 SWITCH = "kube_control_plane_eviction_guard"
 # A kubelet renews its Lease every 10 s, so one that reaches the API does so at least once in this time.
@@ -42,7 +42,9 @@ def is_running(facts: Mapping[str, Any]) -> bool:
 
 def read_worker_leases(api: KubeApi) -> dict[str, NodeLease]:
     """A control plane's kubelet uses its local API server. Its silence is real, and its heartbeat proves nothing."""
-    control_planes = {node["metadata"]["name"] for node in api.list(node_path(), {"labelSelector": CONTROL_PLANE})}
+    control_planes = {
+        node["metadata"]["name"] for node in api.list(node_path(), {"labelSelector": CONTROL_PLANE_LABEL})
+    }
     return {node: lease for node, lease in read_leases(api).items() if node not in control_planes}
 
 

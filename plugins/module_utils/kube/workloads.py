@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 
-CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
+CONTROL_PLANE_LABEL = "node-role.kubernetes.io/control-plane"
 # kubeadm sets both on every control plane: the taint unless nodeRegistration.taints is set, the label always. With the
 # label, cloud providers and MetalLB send the node no traffic for Services of type LoadBalancer.
-TAINT = (CONTROL_PLANE, "NoSchedule")
+TAINT = (CONTROL_PLANE_LABEL, "NoSchedule")
 LABEL = "node.kubernetes.io/exclude-from-external-load-balancers"
 
 REMOVE, RESTORE, LEAVE = "remove", "restore", "leave"
@@ -44,7 +44,7 @@ def plan_marks(remove: bool | None, removed: bool, taints: Collection[tuple[str,
     """
     if remove and not removed:
         return REMOVE
-    names_it = any(key == CONTROL_PLANE for key, _effect in taints)
+    names_it = any(key == CONTROL_PLANE_LABEL for key, _effect in taints)
     return RESTORE if remove is False and removed and not names_it else LEAVE
 
 
@@ -53,7 +53,7 @@ def takes_pods(role: str, taints: Iterable[Mapping[str, str]] | None) -> bool:
     if role != "control_plane":
         return True
     return taints is not None and not any(
-        taint.get("key") == CONTROL_PLANE and taint.get("effect") != "PreferNoSchedule" for taint in taints
+        taint.get("key") == CONTROL_PLANE_LABEL and taint.get("effect") != "PreferNoSchedule" for taint in taints
     )
 
 

@@ -14,10 +14,11 @@ from ..backup.status import METRICS as BACKUP_METRICS
 from ..backup.status import metrics as backup_metrics
 from ..backup.status import parse_status
 from ..certificates.certificate import metrics as certificate_metrics
-from ..certificates.inventory import MONITOR, certificate_locations
+from ..certificates.inventory import certificate_locations
 from ..certificates.read import read_certificates
 from ..certificates.timer_report import REPORT_METRICS
 from ..common.http_client import probe
+from ..common.machine_roles import MONITOR
 from ..common.paths import HAPROXY_SOCKET
 from ..errors import KubeadmError
 from ..host.host import Host

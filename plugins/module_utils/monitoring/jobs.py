@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR, WORKER
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR, WORKER
 from ..common.urls import host_port
 from .thanos import HTTP_PORTS
 

@@ -12,7 +12,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from ..certificates.inventory import CONTROL_PLANE, ETCD, LOAD_BALANCER
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER
 from ..common.urls import host_port
 from .jobs import CONTROLLER_MANAGER_PORT, ETCD_PORT, HAPROXY_PORT, SCHEDULER_PORT
 

@@ -16,6 +16,7 @@ from ..cluster.endpoint_host import MOVE_ENDPOINT
 from ..cluster.identity import check_identity
 from ..common.findings import Finding, fatal, warning
 from ..common.lost_machine import reach_or, remove_first, replace_first, replace_or_remove
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, WORKER
 from ..common.next_steps import (
     CONTROLLER,
     OR,
@@ -35,11 +36,11 @@ from ..host.stopped_pods import CHECK as STOPPED_PODS
 from ..kube import eviction_guard
 from ..kube.drain_findings import blocked
 from .order import RollOptions
-from .snapshot import BALANCER, CONTROL_PLANE, ETCD, WORKER, ClusterSnapshot, Machine
+from .snapshot import ClusterSnapshot, Machine
 
 AGAIN = THEN_RERUN
 # How many machines of each role keep the API available while one of them is down.
-REDUNDANT = {CONTROL_PLANE: (2, "control plane"), ETCD: (3, "etcd member"), BALANCER: (2, "load balancer")}
+REDUNDANT = {CONTROL_PLANE: (2, "control plane"), ETCD: (3, "etcd member"), LOAD_BALANCER: (2, "load balancer")}
 
 Snapshot = ClusterSnapshot[Machine]
 
@@ -47,7 +48,10 @@ Snapshot = ClusterSnapshot[Machine]
 def serves_only_clients(snapshot: Snapshot, machine: Machine) -> bool:
     """Whether it is a load balancer that no node depends on."""
     return (
-        snapshot.has_local_proxies and BALANCER in machine.roles and not machine.is_node and ETCD not in machine.roles
+        snapshot.has_local_proxies
+        and LOAD_BALANCER in machine.roles
+        and not machine.is_node
+        and ETCD not in machine.roles
     )
 
 
@@ -256,7 +260,7 @@ def check_downtime(
         if affected in reported or len(names) >= needed:
             continue
         reported.add(affected)
-        if role == BALANCER and snapshot.has_local_proxies:
+        if role == LOAD_BALANCER and snapshot.has_local_proxies:
             found = f"with only one {title}, the VIP is down during the {noun}. The nodes do not use it"
             yield warning(affected, "gap", found, f"Add {title}s until there are {needed}, if outside clients need it")
             continue
@@ -275,10 +279,10 @@ def check_evictions(
     snapshot: Snapshot, stopping: Collection[str], unfinished: Collection[str], noun: str
 ) -> Iterator[Finding]:
     """While the only load balancer is down, the control planes that stay up would take every worker for dead."""
-    balancers = snapshot.names(BALANCER)
+    balancers = snapshot.names(LOAD_BALANCER)
     if snapshot.has_local_proxies or len(balancers) != 1 or balancers[0] not in stopping:
         return
-    staying = [machine for machine in snapshot.having(CONTROL_PLANE) if BALANCER not in machine.roles]
+    staying = [machine for machine in snapshot.having(CONTROL_PLANE) if LOAD_BALANCER not in machine.roles]
     if staying and all(eviction_guard.is_missing(machine.report) for machine in staying):
         level = warning if balancers[0] in unfinished else fatal
         found = f"no control plane runs the eviction guard, so the workers' pods would be evicted during the {noun}"

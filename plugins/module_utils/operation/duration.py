@@ -9,11 +9,12 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from math import ceil
 
+from ..common.machine_roles import WORKER
 from ..common.next_steps import NextStep, Rerun
 from ..common.pools import HostRollOptions
 from ..common.report_rows import counted
 from .order import RollOrder
-from .snapshot import WORKER, Machine
+from .snapshot import Machine
 
 # With this many workers, the suggested batch has at least two.
 LARGE_CLUSTER = 20

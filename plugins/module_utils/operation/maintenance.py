@@ -9,6 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
 from ..cluster.layout import ClusterLayout
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER, WORKER
 from ..load_balancer.local_proxy import notice_seconds
 
 # The parts that an operation can stop. One that the machine does not run is ignored. MACHINE stands for all of them.
@@ -74,10 +75,10 @@ def plan_maintenance(
     """`host` may be leaving the cluster. `balancers` are the load balancers that can be configured."""
     roles = layout.host_roles[host]
     parts = set(PARTS if MACHINE in stops else stops)
-    is_node = "control_plane" in roles or "worker" in roles
-    stops_api_server = API_SERVER in parts and "control_plane" in roles
+    is_node = CONTROL_PLANE in roles or WORKER in roles
+    stops_api_server = API_SERVER in parts and CONTROL_PLANE in roles
     stops_etcd = ETCD in parts and "etcd" in roles
-    stops_balancer = VIP in parts and "load_balancer" in roles
+    stops_balancer = VIP in parts and LOAD_BALANCER in roles
     other_control_planes = _without(host, layout.control_planes)
     balancers = balancers if stops_api_server else []
     awaits = KUBELET if KUBELET in parts and is_node else ""

@@ -10,14 +10,15 @@ from dataclasses import dataclass, field
 from itertools import islice
 
 from ..common.findings import Finding
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR, WORKER
 from ..common.next_steps import OR, NextStep, Rerun
 from ..common.pools import Pools
 from ..common.text_tables import host_list, natural
 from ..errors import InputError
 from ..etcd.quorum import Cluster
-from .snapshot import BALANCER, CONTROL_PLANE, ETCD, MONITOR, WORKER, Machine
+from .snapshot import Machine
 
-ROLE_ORDER = (CONTROL_PLANE, ETCD, BALANCER, MONITOR, WORKER)
+ROLE_ORDER = (CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR, WORKER)
 # The hosts of phases/roll.yml. The plan also gives it the batch sizes in the value `serial`, and each host the input
 # `changes`, which is false if the machine only has to return to service.
 ROLL_GROUP = "kube_roll"
@@ -109,7 +110,7 @@ def in_turn(
     def rank(machine: Machine) -> tuple[list[bool], int, bool, bool, list[tuple[int, int, str]]]:
         urgency = [machine.name not in names for names in first]
         role = min(ROLE_ORDER.index(role) for role in machine.roles)
-        holds_vip = BALANCER in machine.roles and machine.facts.interface_with(vip) is not None
+        holds_vip = LOAD_BALANCER in machine.roles and machine.facts.interface_with(vip) is not None
         return urgency, role, holds_vip, machine.name in leaders, natural(machine.name)
 
     return [machine.name for machine in sorted(machines, key=rank)]

@@ -12,11 +12,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 
 from ..common.findings import Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Playbook, Rerun
 from ..common.text_tables import host_list
 from ..common.x509 import comparable_name
 from .proxy_update import CHECK
-from .snapshot import CONTROL_PLANE, ClusterSnapshot, Machine
+from .snapshot import ClusterSnapshot, Machine
 
 Snapshot = ClusterSnapshot[Machine]
 

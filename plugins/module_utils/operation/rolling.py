@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 from ..common.findings import Finding
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER
 from ..common.report_rows import counted
 from ..common.text_tables import host_list
 from . import checks
@@ -19,7 +20,7 @@ from .order import ROLL_GROUP, RollOptions
 from .plan import OperationPlan, PlanTable
 from .proxy_check import check_proxies
 from .schedule import Roll, Work, candidates, schedule
-from .snapshot import BALANCER, CONTROL_PLANE, ETCD, Machine
+from .snapshot import Machine
 
 DEFAULT_WORK = Work()
 
@@ -128,7 +129,7 @@ def _check_health(snapshot: Snapshot, work: Work, roll: Roll, needed: set[str]) 
     excused = {*roll.unfinished, *work.repairs}
     # Unreachable machines are reported already.
     yield from checks.check_nodes(snapshot, excused.union(machine.name for machine in snapshot.unreachable), needed)
-    restarted = excused if BALANCER in work.stopped_roles else ()
+    restarted = excused if LOAD_BALANCER in work.stopped_roles else ()
     drained = {name for name in snapshot.api.versions if snapshot.drained_on(name)}
     yield from checks.check_balancers(snapshot, excused | drained, restarted)
 
@@ -155,7 +156,7 @@ def _check_availability(snapshot: Snapshot, options: RollOptions, work: Work, ro
         returning={*roll.unfinished, *work.repairs}.intersection(roll.order.hosts),
         allow_downtime=options.allow_downtime,
     )
-    if BALANCER in roles:
+    if LOAD_BALANCER in roles:
         yield from checks.check_evictions(snapshot, changing, roll.unfinished, work.noun)
 
 

@@ -9,16 +9,17 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR, WORKER
 from ..common.text_tables import natural
 from . import maintenance as parts
 from .checks import Snapshot
 from .duration import Pace
 from .order import RollOptions, RollOrder, after, in_turn, roll_order, select
-from .snapshot import BALANCER, CONTROL_PLANE, ETCD, MONITOR, WORKER, Machine
+from .snapshot import Machine
 
 OUT_OF_SERVICE = "it is out of service"
 # The part that an operation must stop to interrupt each role.
-ROLE_PARTS = {CONTROL_PLANE: parts.API_SERVER, ETCD: parts.ETCD, BALANCER: parts.VIP, MONITOR: parts.MACHINE}
+ROLE_PARTS = {CONTROL_PLANE: parts.API_SERVER, ETCD: parts.ETCD, LOAD_BALANCER: parts.VIP, MONITOR: parts.MACHINE}
 
 
 @dataclass(frozen=True)

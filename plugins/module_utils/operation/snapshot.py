@@ -19,15 +19,15 @@ from ..cluster.endpoint_host import endpoint_host, resolved_on
 from ..cluster.facts import NodeInfo, parse_node_info
 from ..common.findings import Finding
 from ..common.host_choice import best_host
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR, WORKER
 from ..etcd.quorum import Cluster
 from .maintenance import MACHINE, Maintenance, Topology, plan_maintenance
 
-CONTROL_PLANE, WORKER, ETCD, BALANCER, MONITOR = "control_plane", "worker", "etcd", "load_balancer", "monitor"
 ROLE_TITLES = {
     CONTROL_PLANE: "control plane",
     WORKER: "worker",
     ETCD: "etcd",
-    BALANCER: "load balancer",
+    LOAD_BALANCER: "load balancer",
     MONITOR: "monitor",
 }
 
@@ -193,7 +193,7 @@ class ClusterSnapshot(Generic[MachineT_co]):
     @property
     def endpoint_host(self) -> str:
         """The control plane whose name or address is the API endpoint, or ""."""
-        planes = [] if self.having(BALANCER) or not self.vip else self.having(CONTROL_PLANE)
+        planes = [] if self.having(LOAD_BALANCER) or not self.vip else self.having(CONTROL_PLANE)
         addresses = {machine.name: self.control_plane_addresses.get(machine.name, "") for machine in planes}
         return endpoint_host(self.vip, addresses, resolved_on(machine.facts for machine in planes))
 
@@ -206,7 +206,7 @@ class ClusterSnapshot(Generic[MachineT_co]):
     @cached_property
     def _topology(self) -> Topology:
         roles = {machine.name: machine.roles for machine in self.machines}
-        return Topology(roles, self.names(CONTROL_PLANE), self.names(ETCD), self.names(BALANCER))
+        return Topology(roles, self.names(CONTROL_PLANE), self.names(ETCD), self.names(LOAD_BALANCER))
 
     def maintenance(self, name: str, stops: Collection[str] = (MACHINE,)) -> Maintenance:
         """The steps that tasks/service/ will take to stop these parts of a machine."""

@@ -7,25 +7,25 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection
 
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR, WORKER
 from ..host.host import Host
 from ..host.systemd import Unit, read_units
 from ..kubeadm.node_settled import NodeHealth
 from ..load_balancer.in_service import servers_in_service
 from ..reset.origin import read_haproxy
 
-CONTROL_PLANE, WORKER, ETCD, BALANCER, MONITOR = "control_plane", "worker", "etcd", "load_balancer", "monitor"
 SERVICES = {
     CONTROL_PLANE: ("containerd", "kubelet"),
     WORKER: ("containerd", "kubelet"),
     ETCD: ("etcd",),
-    BALANCER: ("haproxy", "keepalived"),
+    LOAD_BALANCER: ("haproxy", "keepalived"),
     MONITOR: ("quorum-kubeadm-prometheus", "quorum-kubeadm-alertmanager"),
 }
 
 
 def runs_haproxy(host: Host, roles: Collection[str]) -> bool:
     """Whether it is a load balancer, or a node with a local proxy."""
-    if BALANCER in roles:
+    if LOAD_BALANCER in roles:
         return True
     return (CONTROL_PLANE in roles or WORKER in roles) and bool((read_haproxy(host) or {}).get("local_port"))
 

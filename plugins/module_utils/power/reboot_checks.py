@@ -10,10 +10,10 @@ from collections.abc import Collection, Iterator
 from ..cluster import foreign_vip
 from ..common.findings import Finding, fatal, warning
 from ..common.login_errors import login_step
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER, MONITOR
 from ..common.next_steps import OR, NextStep, Playbook, Rerun, Shell, Wait, read_step
 from ..operation.checks import AGAIN, is_essential
 from ..operation.schedule import OUT_OF_SERVICE, Roll
-from ..operation.snapshot import BALANCER, CONTROL_PLANE, MONITOR
 from .machines import PoweredCluster, PoweredMachine, boot_problems, foreign_cordon, invalid_certificates
 from .reboot_needed import INSTALL_PLUGIN
 from .reboot_order import RebootRequest, has_updates, is_half_changed, is_out_of_service
@@ -32,7 +32,7 @@ def _host_problems(machine: PoweredMachine, cluster: PoweredCluster) -> list[str
     ]
     if any(member.name == machine.name and not member.healthy for member in cluster.etcd.members):
         problems.append("its etcd member is unhealthy")
-    if BALANCER in machine.roles and not problems and not machine.backends_up and cluster.having(CONTROL_PLANE):
+    if LOAD_BALANCER in machine.roles and not problems and not machine.backends_up and cluster.having(CONTROL_PLANE):
         problems.append("its HAProxy has no API server in service")
     return problems
 

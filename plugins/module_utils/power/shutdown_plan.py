@@ -11,13 +11,13 @@ from datetime import datetime
 
 from ..common import x509
 from ..common.findings import FATAL, Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER
 from ..common.next_steps import OR, NextStep, Playbook, Rerun, UnsetVariable
 from ..common.report_rows import counted
 from ..common.text_tables import host_list
 from ..errors import KubeadmError, RefusedError
 from ..operation.checks import AGAIN, check_identities
 from ..operation.plan import OperationPlan
-from ..operation.snapshot import BALANCER, CONTROL_PLANE, ETCD
 from ..upgrade.facts import parse_upgrade_facts
 from .machines import PoweredCluster, PoweredMachine, boot_problems, foreign_cordon
 from .reboot_order import is_out_of_service
@@ -28,7 +28,7 @@ from .record import SHUTDOWN
 LATER = {
     CONTROL_PLANE: "kube_shutdown_control_plane",
     ETCD: "kube_shutdown_etcd",
-    BALANCER: "kube_shutdown_load_balancer",
+    LOAD_BALANCER: "kube_shutdown_load_balancer",
 }
 # The group of each wave, and what the plan calls its machines.
 WAVES = {

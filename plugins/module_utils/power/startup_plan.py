@@ -9,12 +9,13 @@ from collections.abc import Iterator
 
 from ..common.findings import Finding, fatal, warning
 from ..common.lost_machine import replace_or_remove
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER
 from ..common.next_steps import NextStep, Playbook
 from ..common.text_tables import host_list
 from ..etcd.quorum import quorum
 from ..operation.checks import AGAIN, check_identities
 from ..operation.plan import OperationPlan
-from ..operation.snapshot import BALANCER, CONTROL_PLANE, ETCD, ROLE_TITLES
+from ..operation.snapshot import ROLE_TITLES
 from ..upgrade.host_checks import RENEW
 from .machines import PoweredCluster, PoweredMachine, invalid_certificates
 from .record import SHUTDOWN
@@ -27,7 +28,7 @@ def _missing(cluster: PoweredCluster) -> Iterator[Finding]:
     for machine in cluster.unreachable:
         step = NextStep("Power it on, ", AGAIN, ". This run continues without it")
         yield warning(machine.name, "unreachable", f"cannot read its state: {machine.problem}", step)
-    for role in (ETCD, CONTROL_PLANE, *(() if cluster.has_local_proxies else (BALANCER,))):
+    for role in (ETCD, CONTROL_PLANE, *(() if cluster.has_local_proxies else (LOAD_BALANCER,))):
         machines = cluster.having(role)
         needed = quorum(len(machines)) if role == ETCD else 1
         up = sum(not machine.problem for machine in machines)

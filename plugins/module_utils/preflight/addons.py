@@ -15,9 +15,10 @@ from ..addons.names import VARIABLE
 from ..addons.ports import ANYWHERE
 from ..cluster.facts import NodeInfo
 from ..cluster.host_rules import RAISE_CPU_LEVEL, cpu_level_problem
-from ..cluster.inputs import CONTROL_PLANE, LB, WORKER, SiteInputs
+from ..cluster.inputs import SiteInputs
 from ..common.addresses import Network, overlap
 from ..common.findings import WARNING, Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER, WORKER
 from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, read_step
 from ..common.report_rows import names
 from ..firewall import ports as pt
@@ -139,7 +140,7 @@ def _host_ports(addon: Addon, dedicated: Collection[str], inputs: SiteInputs) ->
     nodes = [host for host in inputs.hosts.values() if host.is_kubernetes and host.name not in dedicated]
     listeners = (
         ("kube_api_bind_port", inputs.bind_port, [host for host in nodes if CONTROL_PLANE in host.groups]),
-        ("kube_api_port", inputs.api_port, [host for host in nodes if LB in host.groups]),
+        ("kube_api_port", inputs.api_port, [host for host in nodes if LOAD_BALANCER in host.groups]),
         ("kube_local_proxy_port", inputs.local_proxy_port, nodes),
     )
     for variable, port, hosts in listeners:

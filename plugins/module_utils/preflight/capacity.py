@@ -9,12 +9,12 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from ..cluster.inputs import CONTROL_PLANE
 from ..common import unchecked as read
 from ..common.findings import FATAL, WARNING, Finding
 from ..common.input_types import as_dict
 from ..common.kubelet_fields import quantity
 from ..common.kubelet_settings import NEW_CLUSTER_DEFAULTS, RESERVED_BY, MachineSize, defaults_layer, merge
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.next_steps import OR, AddHost, NextStep, SetVariable
 from ..common.validators import truth
 from ..errors import KubeadmError

@@ -8,8 +8,8 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Mapping
 
-from ..cluster.inputs import CONTROL_PLANE, ETCD, LB, WORKER
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, WORKER
 from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playbook, SetVariable, Shell
 from ..common.reversible import with_rollback
 from ..common.version import Version, image_version, known_version
@@ -274,13 +274,15 @@ def empty_groups(context: PreflightContext) -> Iterator[Finding]:
 
 def _excluded_balancers(context: PreflightContext) -> list[str]:
     inputs = context.inputs
-    return [host.name for host in inputs.members(LB) if not host.in_play and host.name not in inputs.rules.due]
+    return [
+        host.name for host in inputs.members(LOAD_BALANCER) if not host.in_play and host.name not in inputs.rules.due
+    ]
 
 
 def limited_balancers(context: PreflightContext) -> Iterator[Finding]:
     """Existing load balancers must be told about a new one. Otherwise two hosts would claim the VIP."""
     outside = _excluded_balancers(context)
-    for name in context.inputs.names(LB):
+    for name in context.inputs.names(LOAD_BALANCER):
         node = context.nodes.get(name)
         if outside and node and not any(entry.port == context.inputs.api_port for entry in node.listening):
             found = f"{', '.join(outside)} must be configured for this new load balancer, but --limit excludes them"

@@ -8,8 +8,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from ..cluster.inputs import CONTROL_PLANE, ETCD, LB, HostInputs
+from ..cluster.inputs import HostInputs
 from ..common.findings import Finding, fatal
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER
 from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, SetVariable
 from ..common.text_tables import host_list
 from ..firewall import ports as pt
@@ -29,8 +30,8 @@ ESSENTIAL = [
 
 def _pairs(hosts: Sequence[HostInputs]) -> Iterator[tuple[HostInputs, HostInputs]]:
     """Each worker is paired with the few machines that are not workers, but with only one other worker."""
-    hubs = [host for host in hosts if host.groups & {CONTROL_PLANE, ETCD, LB}]
-    workers = [host for host in hosts if not host.groups & {CONTROL_PLANE, ETCD, LB}]
+    hubs = [host for host in hosts if host.groups & {CONTROL_PLANE, ETCD, LOAD_BALANCER}]
+    workers = [host for host in hosts if not host.groups & {CONTROL_PLANE, ETCD, LOAD_BALANCER}]
     for position, hub in enumerate(hubs, 1):
         yield from ((hub, other) for other in (*hubs[position:], *workers))
     yield from zip(workers, workers[1:])

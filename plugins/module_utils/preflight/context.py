@@ -11,9 +11,10 @@ from functools import cached_property
 from typing import Any, Callable
 
 from ..cluster.facts import NodeInfo
-from ..cluster.inputs import CONTROL_PLANE, HostInputs, SiteInputs
+from ..cluster.inputs import HostInputs, SiteInputs
 from ..common.findings import FATAL, WARNING, Finding
 from ..common.kubelet_settings import merge
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.next_steps import SetVariable
 from ..errors import InputError
 from ..releases.chosen_versions import chosen_release

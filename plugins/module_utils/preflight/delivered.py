@@ -10,8 +10,9 @@ from collections.abc import Iterable, Iterator
 
 from ..cluster.delivered import DeliveredFacts, parse_delivered
 from ..cluster.facts import NodeInfo
-from ..cluster.inputs import LB, HostInputs
+from ..cluster.inputs import HostInputs
 from ..common.findings import Finding, fatal, warning
+from ..common.machine_roles import LOAD_BALANCER
 from ..common.next_steps import NextStep, SetVariable, Shell
 from .context import Check, PreflightContext
 from .software import HOST_PACKAGES, LB_PACKAGES
@@ -73,7 +74,7 @@ def package_manager(context: PreflightContext) -> Iterator[Finding]:
     if context.inputs.source.kind == "bundle":
         return
     for host, node, delivered in _delivered(context.hosts_with_facts()):
-        required = (*HOST_PACKAGES.get(node.os_family, ()), *(LB_PACKAGES if LB in host.groups else ()))
+        required = (*HOST_PACKAGES.get(node.os_family, ()), *(LB_PACKAGES if LOAD_BALANCER in host.groups else ()))
         installs = context.is_new(host.name) or any(name not in node.packages for name in required)
         if delivered.package_user and installs:
             found = f"{delivered.package_user} holds the package manager lock, possibly for the first automatic upgrade"

@@ -9,9 +9,9 @@ from collections.abc import Iterator
 
 from ..cluster.endpoint_host import MOVE_ENDPOINT, endpoint_host, resolved_on
 from ..cluster.facts import endpoint_change, endpoint_of
-from ..cluster.inputs import CONTROL_PLANE, LB
 from ..common.addresses import UNRESOLVED
 from ..common.findings import Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER
 from ..common.next_steps import OR, AddHost, NextStep, Playbook, RemoveHost, SetVariable
 from ..common.unchecked import mapping
 from ..common.urls import host_port, with_port
@@ -31,7 +31,7 @@ def own_endpoint(context: PreflightContext) -> str:
     addresses = {host.name: host.node_ip for host in inputs.members(CONTROL_PLANE)}
     staying = [name for name in addresses if not context.plan.joins(name) or inputs.rules.restores]
     may_have_others = context.is_established and (len(staying) > 1 or inputs.vip is None)
-    if inputs.names(LB) or not inputs.vip_host or (len(addresses) > 1 and not may_have_others):
+    if inputs.names(LOAD_BALANCER) or not inputs.vip_host or (len(addresses) > 1 and not may_have_others):
         return ""
     return endpoint_host(inputs.vip_host, addresses, resolved_on(context.nodes.values()))
 
@@ -63,7 +63,7 @@ def single_machine(context: PreflightContext) -> Iterator[Finding]:
 
 
 def named_vip(context: PreflightContext) -> Iterator[Finding]:
-    balancers, name = context.inputs.names(LB), context.inputs.vip_host
+    balancers, name = context.inputs.names(LOAD_BALANCER), context.inputs.vip_host
     if context.inputs.vip is None and name and balancers:
         found = f"kube_vip is the DNS name {name}, but {', '.join(balancers)} need an IP address to share"
         step = NextStep(

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ..cluster.inputs import CONTROL_PLANE, ETCD, WORKER
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE, ETCD, WORKER
 from ..common.next_steps import AddHost, NextStep, Playbook, RemoveHost
 from ..common.version import Version, known_version, parse_version
 from ..releases import version_skew as skew

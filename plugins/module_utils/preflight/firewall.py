@@ -11,8 +11,9 @@ from functools import cached_property
 from typing import Any
 
 from ..cluster.facts import NodeInfo
-from ..cluster.inputs import CONTROL_PLANE, ETCD, LB, HostInputs
+from ..cluster.inputs import HostInputs
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER
 from ..common.next_steps import OR, THIS_HOST, Manual, NextStep, Playbook, SetVariable, Shell, join_steps
 from ..firewall import ports as pt
 from ..firewall import rules as rl
@@ -77,7 +78,7 @@ def _cluster(context: PreflightContext, addons: Sequence[pt.Port]) -> _Cluster:
         pt.MACHINES: hosts,
         pt.NODES: [host for host in hosts if host.is_kubernetes],
         pt.CONTROL_PLANES: [host for host in hosts if CONTROL_PLANE in host.groups],
-        pt.LOAD_BALANCERS: [host for host in hosts if LB in host.groups],
+        pt.LOAD_BALANCERS: [host for host in hosts if LOAD_BALANCER in host.groups],
         pt.MEMBERS: [host for host in hosts if members in host.groups],
     }
     addresses = {role: tuple(host.node_ip for host in named) for role, named in roles.items()}
@@ -90,7 +91,7 @@ def _cluster(context: PreflightContext, addons: Sequence[pt.Port]) -> _Cluster:
     networks = _networks(context, (*addresses[pt.MACHINES], *second))
     second_port = context.plan.second_endpoint.get("port") or context.inputs.api_port
     former = context.plan.second_endpoint.get("interfaces", ()) if context.inputs.local_proxy_port else ()
-    balancers = tuple(host.node_ip for host in hosts if LB in host.groups or host.name in former)
+    balancers = tuple(host.node_ip for host in hosts if LOAD_BALANCER in host.groups or host.name in former)
     return _Cluster(addresses, networks, context.inputs.cni, pods, ports, tuple(addons), second_port, balancers)
 
 
@@ -299,8 +300,8 @@ def _controller(context: PreflightContext, firewalls: Iterable[_Firewall]) -> It
     """Check that the controller can reach the API, for kubectl and the modules that run there."""
     if context.inputs.api_via != "localhost":
         return
-    balanced = bool(context.inputs.names(LB))
-    group, port = (LB, context.inputs.api_port) if balanced else (CONTROL_PLANE, context.inputs.bind_port)
+    balanced = bool(context.inputs.names(LOAD_BALANCER))
+    group, port = (LOAD_BALANCER, context.inputs.api_port) if balanced else (CONTROL_PLANE, context.inputs.bind_port)
     for found in firewalls:
         address = context.nodes[found.host.name].controller
         if group not in found.host.groups or not address or (":" in address) != (":" in found.host.node_ip):

@@ -9,8 +9,9 @@ from collections.abc import Iterator
 
 from ..cluster import host_rules, systems
 from ..cluster.facts import ListeningPort, NodeInfo
-from ..cluster.inputs import CONTROL_PLANE, LB, HostInputs
+from ..cluster.inputs import HostInputs
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER
 from ..common.next_steps import OR, THEN_RERUN, NextStep, SetVariable, Shell, Wait
 from ..host.facts import FAMILIES
 from ..site.etcd_plan import EXTERNAL
@@ -172,7 +173,7 @@ def _needed_ports(context: PreflightContext, host: HostInputs) -> dict[int, str]
         ports |= {**CONTROL_PLANE_PORTS, context.inputs.bind_port: "kube-apiserver"}
     if host.is_etcd_machine or (CONTROL_PLANE in host.groups and context.plan.etcd.topology != EXTERNAL):
         ports |= ETCD_PORTS
-    if LB in host.groups:
+    if LOAD_BALANCER in host.groups:
         ports |= {context.inputs.api_port: "haproxy", host.lb_health_port: "haproxy"}
     if context.inputs.has_proxy(host):
         ports[host.lb_health_port] = "haproxy"

@@ -9,9 +9,10 @@ from collections.abc import Iterator
 
 from ..cluster.facts import endpoint_change, endpoint_of
 from ..cluster.input_differences import is_local
-from ..cluster.inputs import CONTROL_PLANE, LB, HostInputs, SiteInputs
+from ..cluster.inputs import HostInputs, SiteInputs
 from ..common.addresses import is_address, parse_address
 from ..common.findings import FATAL, Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER
 from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, SetVariable, UnsetVariable
 from ..common.reversible import disable_unit, with_rollback
 from ..common.urls import split_endpoint
@@ -52,7 +53,7 @@ def loopback_endpoint(context: PreflightContext) -> Iterator[Finding]:
 
 
 def balancers_without_vip(context: PreflightContext) -> Iterator[Finding]:
-    inputs, balancers = context.inputs, context.inputs.names(LB)
+    inputs, balancers = context.inputs, context.inputs.names(LOAD_BALANCER)
     if inputs.local_proxy_port and balancers and not inputs.vip_host:
         step = NextStep(
             SetVariable("kube_vip").saying("Set kube_vip to an unused address in their subnet"),
@@ -76,7 +77,7 @@ def proxy_ports(context: PreflightContext) -> Iterator[Finding]:
     for host in filter(inputs.has_proxy, inputs.hosts.values()):
         others = _other_ports(inputs, host)
         own = {host.lb_health_port: "HAProxy's health check (kube_lb_health_port)"}
-        own |= {inputs.api_port: "the VIP (kube_api_port)"} if LB in host.groups else {}
+        own |= {inputs.api_port: "the VIP (kube_api_port)"} if LOAD_BALANCER in host.groups else {}
         for variable, port, taken, example in (
             ("kube_local_proxy_port", inputs.local_proxy_port, others | own, local_proxy.PORT),
             ("kube_lb_health_port", host.lb_health_port, others, HostInputs.lb_health_port),
@@ -132,7 +133,7 @@ def former_balancers(context: PreflightContext) -> Iterator[Finding]:
         return
     for host, node in context.kubernetes_hosts():
         serves_vip = node.origin.haproxy.serves_vip and "keepalived" in node.origin.running
-        if serves_vip and inputs.has_proxy(host) and LB not in host.groups:
+        if serves_vip and inputs.has_proxy(host) and LOAD_BALANCER not in host.groups:
             step = NextStep("Move the clients off the VIP: ", SWITCH)
             if inputs.vip_host:
                 stop, start = disable_unit("keepalived", host.name)

@@ -13,10 +13,11 @@ from typing import Any
 from ..cluster.address_candidates import candidates, choose_one
 from ..cluster.endpoint_host import MOVE_ENDPOINT
 from ..cluster.facts import NodeInfo, endpoint_change, endpoint_of
-from ..cluster.inputs import CONTROL_PLANE, LB, RIGHT_ADDRESS, HostInputs
+from ..cluster.inputs import RIGHT_ADDRESS, HostInputs
 from ..cluster.node_address import has_moved, joined_addresses, lost_addresses
 from ..common.addresses import LOOPBACKS, Address, Network, is_address, overlap, parse_address, parse_network
 from ..common.findings import Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER
 from ..common.next_steps import OR, AddHost, NextStep, Playbook, SetVariable, Shell
 from ..common.reversible import with_rollback
 from ..common.urls import host_port
@@ -173,7 +174,7 @@ def load_balancers(context: PreflightContext) -> Iterator[Finding]:
     inputs, has_proxies = context.inputs, bool(context.inputs.local_proxy_port)
     if own_endpoint(context) or not inputs.vip_host:
         return
-    names, served = inputs.names(LB), context.plan.vip_responds or inputs.rules.allow_no_lb or has_proxies
+    names, served = inputs.names(LOAD_BALANCER), context.plan.vip_responds or inputs.rules.allow_no_lb or has_proxies
     if not names and not served:
         step: str = NextStep(
             AddHost("NAME", "kube_lb").saying("Put two hosts in kube_lb"),
@@ -201,7 +202,7 @@ def load_balancers(context: PreflightContext) -> Iterator[Finding]:
 
 def balancer_ports(context: PreflightContext) -> Iterator[Finding]:
     """HAProxy needs two ports, and on a control plane the API server needs another one."""
-    for host in context.inputs.members(LB):
+    for host in context.inputs.members(LOAD_BALANCER):
         if host.lb_health_port == context.inputs.api_port:
             found = f"haproxy would listen twice on {host.lb_health_port}"
             yield fatal(
@@ -219,7 +220,7 @@ def balancer_ports(context: PreflightContext) -> Iterator[Finding]:
 
 def vip_interface(context: PreflightContext) -> Iterator[Finding]:
     for host, node in context.hosts_with_facts():
-        if LB not in host.groups or context.inputs.vip is None or not node.addresses:
+        if LOAD_BALANCER not in host.groups or context.inputs.vip is None or not node.addresses:
             continue
         rows: list[Mapping[str, Any]] = [
             {"interface": e.interface, "address": e.address, "prefix": e.prefix, "family": e.network.version}
@@ -257,7 +258,7 @@ def _outside_subnets(host: str, found: str, interface: str) -> Finding:
 
 def foreign_vip(context: PreflightContext) -> Iterator[Finding]:
     """Only the load balancers may respond for the VIP."""
-    balancers = context.inputs.names(LB)
+    balancers = context.inputs.names(LOAD_BALANCER)
     own = {mac for name in balancers if name in context.nodes for mac in context.nodes[name].macs}
     all_known = all(name in context.nodes for name in balancers)
     reported: set[str] = set()
@@ -291,7 +292,7 @@ def foreign_vip(context: PreflightContext) -> Iterator[Finding]:
 
 
 def foreign_vrid(context: PreflightContext) -> Iterator[Finding]:
-    balancers = context.inputs.members(LB)
+    balancers = context.inputs.members(LOAD_BALANCER)
     own = {host.node_ip for host in balancers}
     own |= {
         entry.address

@@ -14,8 +14,9 @@ from dataclasses import asdict, dataclass, field, replace
 from typing import Any
 
 from ..cluster.address_candidates import candidates
-from ..cluster.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, WORKER, HostInputs
+from ..cluster.inputs import GROUP_NAMES, HostInputs
 from ..common.findings import Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE, ETCD, WORKER
 from ..common.next_steps import NextStep, Playbook
 from ..common.text_tables import host_list
 from ..firewall.packet_filter import Machines, PacketFilter, parse_filter

@@ -9,9 +9,9 @@ from collections.abc import Iterator
 from dataclasses import asdict
 
 from ..cluster.address_candidates import candidates, choose_one
-from ..cluster.inputs import CONTROL_PLANE, ETCD
 from ..common.addresses import parse_address
 from ..common.findings import Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE, ETCD
 from ..common.next_steps import SetVariable
 from ..site import exposure
 from ..site.etcd_plan import EXTERNAL

@@ -12,8 +12,9 @@ from typing import Any
 from ..cluster.backup_findings import check_destinations
 from ..cluster.facts import NodeInfo, parse_node_info
 from ..cluster.foreign import find_foreign, foreign_api
-from ..cluster.inputs import CONTROL_PLANE, ETCD, GROUPS, SiteInputs, parse_inputs
+from ..cluster.inputs import GROUPS, SiteInputs, parse_inputs
 from ..common.findings import FATAL, Finding
+from ..common.machine_roles import CONTROL_PLANE, ETCD
 from ..site.plan import NEW, SitePlan, plan_site
 from . import cluster as preflight_cluster
 from . import components as preflight_components

@@ -10,13 +10,14 @@ from collections.abc import Iterator
 from ..cluster import live_inputs
 from ..cluster.identity import check_identity
 from ..cluster.input_differences import is_local
-from ..cluster.inputs import CONTROL_PLANE, HostInputs
+from ..cluster.inputs import HostInputs
 from ..cluster.kubelet_edits import check_edits
 from ..cluster.node_address import check_address, settings_before_move
 from ..cluster.running_settings import ControlPlaneSettings
 from ..cluster.stored_settings import stored_differences
 from ..common.findings import Finding, fatal, warning
 from ..common.host_choice import best_host
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, SetVariable, UnsetVariable
 from ..common.unchecked import mapping
 from ..common.urls import split_endpoint

@@ -10,8 +10,9 @@ from dataclasses import replace
 
 from ..cluster.facts import NodeInfo
 from ..cluster.foreign_vip import TAKE_OVER, foreign_balancers
-from ..cluster.inputs import LB, HostInputs
+from ..cluster.inputs import HostInputs
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
+from ..common.machine_roles import LOAD_BALANCER
 from ..common.next_steps import OR, NextStep, SetVariable
 from ..common.reversible import rename_aside
 from ..host.other_tools import RUNTIME_PACKAGES
@@ -173,7 +174,7 @@ def cni_files(context: PreflightContext) -> Iterator[Finding]:
 
 
 def _balancer_packages(context: PreflightContext, host: HostInputs) -> tuple[str, ...]:
-    if LB in host.groups:
+    if LOAD_BALANCER in host.groups:
         return LB_PACKAGES
     return ("haproxy",) if context.inputs.has_proxy(host) else ()
 
@@ -182,7 +183,7 @@ def shared_balancers(context: PreflightContext) -> Iterator[Finding]:
     """`site` overwrites the entire HAProxy and keepalived configuration."""
     serving = foreign_balancers(context.nodes, context.inputs.vip_host) if context.is_established else []
     for host, node in context.hosts_with_facts():
-        if host.name in serving and LB in host.groups:
+        if host.name in serving and LOAD_BALANCER in host.groups:
             text = "its own keepalived serves the API's VIP, and site would replace it on all machines at once"
             yield fatal(host.name, "load-balancer", text, NextStep("Take the VIP over first: ", TAKE_OVER))
             continue
@@ -194,7 +195,9 @@ def shared_balancers(context: PreflightContext) -> Iterator[Finding]:
                 path = UNIT_FILES[f"{service}.service"]
                 text = f"{service} is already in use on this host ({', '.join(names)}), and site would overwrite {path}"
                 step = NextStep(
-                    "Use another machine in kube_lb" if LB in host.groups else "Move that service to another machine",
+                    "Use another machine in kube_lb"
+                    if LOAD_BALANCER in host.groups
+                    else "Move that service to another machine",
                     OR,
                     ". If that configuration is no longer needed: ",
                     rename_aside([path]),

@@ -9,9 +9,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 from datetime import date, datetime, timezone
 
-from ..cluster.inputs import CONTROL_PLANE
 from ..cluster.systems import UBUNTU
 from ..common.findings import Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.next_steps import NextStep, Playbook, SetVariable
 from ..common.version import Version, known_version, parse_version
 from ..errors import InputError

@@ -11,10 +11,11 @@ from ..cluster import foreign_vip
 from ..cluster.endpoint_host import MOVE_ENDPOINT
 from ..cluster.facts import NodeInfo
 from ..cluster.identity import CHECK, check_identity
-from ..cluster.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, LB, WORKER
+from ..cluster.inputs import GROUP_NAMES
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
 from ..common.login_errors import login_step
 from ..common.lost_machine import replace_first
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, WORKER
 from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Playbook, Rerun, SetVariable
 from ..common.x509 import same_ca
 from ..etcd.membership_plan import MembershipPlan, quorum_summary
@@ -133,7 +134,7 @@ def _only_control_plane(request: RemovalRequest) -> Iterator[Finding]:
 
 
 def _load_balancers(request: RemovalRequest) -> Iterator[Finding]:
-    staying, leaving = request.staying(LB), request.leaving(LB)
+    staying, leaving = request.staying(LOAD_BALANCER), request.leaving(LOAD_BALANCER)
     silent = [name for name in staying if name not in request.cluster.live_balancers]
     # The only load balancer may be replaced if it is already down.
     covered = joins_first(request) or (bool(request.replacement) and bool(leaving) and leaving[0].state != ALIVE)
@@ -153,7 +154,7 @@ def _load_balancers(request: RemovalRequest) -> Iterator[Finding]:
 
 def _route_for_join(request: RemovalRequest) -> Iterator[Finding]:
     """Without local proxies, a node joins through the VIP."""
-    cluster, balancers = request.cluster, request.cluster.hosts_with(LB)
+    cluster, balancers = request.cluster, request.cluster.hosts_with(LOAD_BALANCER)
     needs_vip = request.replacement and not cluster.has_local_proxies and any(one.is_node for one in request.machines)
     if needs_vip and balancers and set(balancers) <= set(request.due) and not cluster.vip_responds:
         found = f"{request.replacement} must join through the VIP, but no load balancer is left to serve it"
@@ -331,7 +332,7 @@ def _foreign_vip(request: RemovalRequest) -> Iterator[Finding]:
     cluster = request.cluster
     leaving = [machine.name for machine in request.machines if machine.state not in STAYING]
     planes = [machine.name for machine in request.leaving(CONTROL_PLANE)]
-    yield from foreign_vip.check_removal(cluster.foreign_balancers, leaving, cluster.hosts_with(LB), planes)
+    yield from foreign_vip.check_removal(cluster.foreign_balancers, leaving, cluster.hosts_with(LOAD_BALANCER), planes)
 
 
 CHECKS: tuple[Callable[[RemovalRequest], Iterator[Finding]], ...] = (

@@ -9,8 +9,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 
 from ..cluster.facts import NodeInfo
-from ..cluster.inputs import CONTROL_PLANE, ETCD, GROUPS, LB, WORKER
+from ..cluster.inputs import GROUPS
 from ..cluster.node_address import has_moved
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, WORKER
 from ..common.next_steps import NextStep, Rerun
 from ..etcd.cluster_status import EtcdStatus, peer_url
 from ..etcd.quorum import Cluster, Member
@@ -25,7 +26,7 @@ ALIVE, DEAD, LOST, GONE, UNCLEAR = "alive", "dead", "lost", "gone", "unclear"
 JOINING, SERVING = "joining", "serving"
 STAYING = (JOINING, SERVING)
 LB_UNITS = ("haproxy", "keepalived")
-ROLE_TITLES = {CONTROL_PLANE: "control plane", WORKER: "worker", LB: "load balancer", ETCD: "etcd member"}
+ROLE_TITLES = {CONTROL_PLANE: "control plane", WORKER: "worker", LOAD_BALANCER: "load balancer", ETCD: "etcd member"}
 POWER_OFF = "power the machine off, or repair its connection"
 
 
@@ -63,7 +64,7 @@ class HostStatus:
         if self.facts is None:
             return ()
         words = evidence.traces(self.facts.kubernetes)
-        running = tuple(unit for unit in LB_UNITS if unit in self.active_units) if LB in self.roles else ()
+        running = tuple(unit for unit in LB_UNITS if unit in self.active_units) if LOAD_BALANCER in self.roles else ()
         return (*words, *running)
 
 
@@ -90,7 +91,7 @@ class MachineToRemove:
 
     @property
     def is_load_balancer(self) -> bool:
-        return LB in self.roles
+        return LOAD_BALANCER in self.roles
 
     @property
     def is_node(self) -> bool:
@@ -264,7 +265,7 @@ def _sign_of_life(machine: MachineToRemove) -> str:
 def _service_responds(cluster: ClusterFacts, host: HostStatus) -> str:
     if host.name in cluster.live_apis:
         return "its API server responds"
-    if LB in host.roles and cluster.vip_responds and not cluster.vip_holder:
+    if LOAD_BALANCER in host.roles and cluster.vip_responds and not cluster.vip_holder:
         return "the VIP responds and no other load balancer has it"
     return ""
 

@@ -12,8 +12,8 @@ from typing import Any
 from ..cluster.endpoint_host import endpoint_host, resolved_on
 from ..cluster.facts import NodeInfo, parse_node_info
 from ..cluster.foreign_vip import foreign_balancers
-from ..cluster.inputs import CONTROL_PLANE, LB
 from ..common.findings import FATAL, Finding
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER, key_of
 from ..etcd.membership_plan import MembershipPlan
 from ..kube.drain_findings import blocked
 from ..kube.workloads import takes_pods
@@ -102,7 +102,7 @@ class RemovalPlan:
 def _machine_result(machine: MachineToRemove) -> dict[str, Any]:
     return {
         "name": machine.name,
-        "roles": sorted(machine.roles),
+        "roles": sorted(map(key_of, machine.roles)),
         "state": machine.state,
         "why": machine.reason,
         "node": machine.node is not None,
@@ -135,7 +135,7 @@ def _node_to_delete(machine: MachineToRemove) -> dict[str, Any]:
 
 
 def _live_balancers(request: RemovalRequest) -> list[str]:
-    return [name for name in request.staying(LB) if name in request.cluster.live_balancers]
+    return [name for name in request.staying(LOAD_BALANCER) if name in request.cluster.live_balancers]
 
 
 def _host(inputs: RemovalInputs, name: str) -> HostStatus:
@@ -175,8 +175,10 @@ def parse_cluster(inputs: RemovalInputs) -> ClusterFacts:
     # Hosts that stay come first: their view of etcd and the VIP takes precedence.
     order = sorted(hosts, key=lambda name: (name in inputs.names, name))
     facts = [host.facts for name in order if (host := hosts[name]).facts]
-    holders = [name for name in order if _has_address(hosts[name].facts, inputs.vip) and LB in hosts[name].roles]
-    planes = () if inputs.groups.get(LB) else inputs.groups.get(CONTROL_PLANE, ())
+    holders = [
+        name for name in order if _has_address(hosts[name].facts, inputs.vip) and LOAD_BALANCER in hosts[name].roles
+    ]
+    planes = () if inputs.groups.get(LOAD_BALANCER) else inputs.groups.get(CONTROL_PLANE, ())
     addresses = {name: inputs.addresses.get(name, "") for name in planes}
     return ClusterFacts(
         hosts=hosts,

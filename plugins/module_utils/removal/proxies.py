@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from ..cluster.facts import NodeInfo
-from ..cluster.inputs import CONTROL_PLANE, LB
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER
 from ..operation.plan import OperationPlan
 from ..operation.proxy_update import plan_proxy_update
 from .machines import ALIVE, STAYING
@@ -28,7 +28,7 @@ def proxy_inputs(request: RemovalRequest, turn: str, proxies: Sequence[str]) -> 
     planners = [*reachable_hosts(request), *([request.replacement] if joins_first(request) else [])]
     if not (leaving and proxies and planners):
         return {}
-    others = {*request.names, request.replacement, *request.staying(LB), *request.due}
+    others = {*request.names, request.replacement, *request.staying(LOAD_BALANCER), *request.due}
     nodes = [name for name in proxies if name not in others]
     read = [planners[0], *(name for name in nodes if not _has_failed(request, name))]
     # site has planned the join by then, with these backends. The machine is dead, so it gets no connections anyway.

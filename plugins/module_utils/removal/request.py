@@ -8,8 +8,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import cached_property
 
-from ..cluster.inputs import CONTROL_PLANE, ETCD, LB
 from ..common.host_choice import best_host
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER
 from ..etcd.cluster_status import peer_url
 from ..etcd.membership_plan import MembershipPlan, plan_steps, refused_plan, removal_steps
 from ..etcd.quorum import Cluster, Member, check_add_learner
@@ -118,5 +118,5 @@ def etcd_reader(request: RemovalRequest) -> str:
 
 def reachable_hosts(request: RemovalRequest) -> list[str]:
     """The remaining hosts that respond. Control planes come first, because the first host runs cluster-wide tasks."""
-    staying = [name for role in (CONTROL_PLANE, LB, ETCD) for name in request.staying(role)]
+    staying = [name for role in (CONTROL_PLANE, LOAD_BALANCER, ETCD) for name in request.staying(role)]
     return [name for name in staying if request.host(name).facts and name not in request.due]

@@ -10,8 +10,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..cluster.facts import parse_packet_filter
-from ..cluster.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, LB, WORKER
+from ..cluster.inputs import GROUP_NAMES
 from ..cluster.scope import staying_scope
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, WORKER
 from ..firewall.packet_filter import parse_filter
 from .machines import STAYING
 from .plan import RemovalInputs, RemovalPlan
@@ -103,7 +104,7 @@ class RemovalSchedule:
         }
         if replacement:
             wiped_first = hosts_in(TURN_GROUPS[FIRST]["reset"])
-            needs_software, balancers = self._hosts_with(CONTROL_PLANE, WORKER, ETCD), self._hosts_with(LB)
+            needs_software, balancers = self._hosts_with(CONTROL_PLANE, WORKER, ETCD), self._hosts_with(LOAD_BALANCER)
             groups |= {
                 **join_checks,
                 "kube_replace_fetch": [name for name in wiped_first if name in needs_software],

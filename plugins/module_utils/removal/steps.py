@@ -9,9 +9,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from ..cluster.inputs import CONTROL_PLANE, ETCD, GROUP_NAMES, LB, WORKER
+from ..cluster.inputs import GROUP_NAMES
 from ..cluster.scope import join_scope
 from ..common import text_tables as report
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, WORKER
 from ..common.urls import bracketed
 from ..etcd.membership_plan import MembershipPlan
 from ..etcd.quorum import Cluster, Member, quorum
@@ -89,7 +90,7 @@ def _removal_steps(request: RemovalRequest, plan: MembershipPlan, machine: Machi
     if machine.is_load_balancer:
         stop = "stop keepalived and HAProxy so that the VIP moves; " if alive else ""
         text = f"{stop}remove it from the other load balancers"
-        yield RemovalStep(name, text, f"{len(request.staying(LB))} load balancers")
+        yield RemovalStep(name, text, f"{len(request.staying(LOAD_BALANCER))} load balancers")
     elif machine.is_control_plane:
         yield RemovalStep(name, "remove it from HAProxy's backends")
     if machine.needs_reset:
@@ -166,7 +167,7 @@ def _serving(request: RemovalRequest, turn: str) -> dict[str, str]:
     words: dict[str, list[str]] = {"before": [], "during": [], "after": []}
     for role, title, serving in (
         (CONTROL_PLANE, "API servers", cluster.live_apis),
-        (LB, "load balancers", cluster.live_balancers),
+        (LOAD_BALANCER, "load balancers", cluster.live_balancers),
         (WORKER, "workers", workers),
     ):
         leaving = {machine.name for machine in request.leaving(role) if machine.state != SERVING}
@@ -213,7 +214,7 @@ def _balancers_to_configure(request: RemovalRequest) -> list[str]:
     """Load balancers whose configuration still lists a removed machine."""
     if not any(machine.is_control_plane or machine.is_load_balancer for machine in request.machines):
         return []
-    return [name for name in request.staying(LB) if name in reachable_hosts(request)]
+    return [name for name in request.staying(LOAD_BALANCER) if name in reachable_hosts(request)]
 
 
 def _outdated_control_planes(request: RemovalRequest) -> list[str]:
@@ -230,7 +231,7 @@ def _outdated_control_planes(request: RemovalRequest) -> list[str]:
 def _hosts_to_verify(request: RemovalRequest) -> list[str]:
     """Hosts that verify reads again, because the run changes them. Removing a worker changes no other host."""
     new = [request.replacement] if request.replacement else []
-    if all(not ({CONTROL_PLANE, LB, ETCD} & machine.roles) for machine in request.machines):
+    if all(not ({CONTROL_PLANE, LOAD_BALANCER, ETCD} & machine.roles) for machine in request.machines):
         return new
     return list(dict.fromkeys([*reachable_hosts(request), *new]))
 
@@ -241,7 +242,7 @@ def _hosts_for_join(request: RemovalRequest) -> list[str]:
     usable = {request.replacement, *reachable_hosts(request)}
     groups = {
         GROUP_NAMES[role]: [name for name in request.cluster.hosts_with(role) if name in usable]
-        for role in (CONTROL_PLANE, LB, ETCD)
+        for role in (CONTROL_PLANE, LOAD_BALANCER, ETCD)
     }
     # The first one supplies the CA.
     groups[GROUP_NAMES[CONTROL_PLANE]].sort(key=lambda name: name not in request.cluster.live_apis)

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..common.findings import Finding, fatal
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.next_steps import NextStep, Playbook, Rerun
 from ..common.paths import REPLACED, STATIC_PODS
 from ..common.report_rows import counted, names
@@ -23,7 +24,6 @@ from ..operation.checks import Snapshot
 from ..operation.maintenance import KUBELET
 from ..operation.order import ROLL_GROUP, RollOptions, roll_order, select
 from ..operation.plan import OperationPlan, PlanTable
-from ..operation.snapshot import CONTROL_PLANE
 from ..verify.agreement import loses_encryption_key, marks_of, merge_keys_step
 from ..verify.host_health import parse_health
 from ..verify.repairs import restart_agent

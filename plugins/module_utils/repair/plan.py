@@ -11,6 +11,7 @@ from typing import Any
 
 from ..common.findings import Finding, warning
 from ..common.light_repair import RESTART, RESTART_AGENT, TITLES, LightRepair
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER
 from ..common.next_steps import NextStep, Playbook
 from ..common.report_rows import Row, counted
 from ..common.text_tables import host_list
@@ -20,7 +21,7 @@ from ..operation.maintenance import KUBELET
 from ..operation.order import ROLL_GROUP, RollOptions, roll_order, select
 from ..operation.plan import OperationPlan, PlanTable
 from ..operation.proxy_check import missing_servers
-from ..operation.snapshot import BALANCER, CONTROL_PLANE, ETCD, Machine
+from ..operation.snapshot import Machine
 from ..verify.checks import HostResults, check_services
 from ..verify.hosts import diagnose_hosts
 from ..verify.local_proxies import check_local_proxies
@@ -34,7 +35,7 @@ VERIFIED_GROUP = "kube_repair_verified"
 def _diagnose(snapshot: Snapshot, reports: Mapping[str, Any], proxies: Sequence[Row]) -> dict[str, Repairs]:
     external_etcd = [name for name in snapshot.names(ETCD) if name not in snapshot.names(CONTROL_PLANE)]
     nodes = tuple(machine.name for machine in snapshot.nodes)
-    hosts = HostResults(reports, nodes, tuple(snapshot.names(BALANCER)), etcd=tuple(external_etcd))
+    hosts = HostResults(reports, nodes, tuple(snapshot.names(LOAD_BALANCER)), etcd=tuple(external_etcd))
     rows = check_services(hosts) + diagnose_hosts(hosts, snapshot.names(CONTROL_PLANE), snapshot.etcd_hosts)
     needed: dict[str, Repairs] = {}
     for row in (*rows, *proxies):
@@ -52,7 +53,7 @@ def _broken_proxies(snapshot: Snapshot, reports: Mapping[str, Any]) -> list[Row]
 
 def _outdated_proxies(snapshot: Snapshot, machines: Sequence[Machine]) -> dict[str, str]:
     """The finding for each proxy that gets the current backends. site knows how to keep a VIP or a second endpoint."""
-    simple = (one for one in machines if BALANCER not in one.roles and not one.facts.kubernetes.endpoint_change)
+    simple = (one for one in machines if LOAD_BALANCER not in one.roles and not one.facts.kubernetes.endpoint_change)
     missing = {machine.name: missing_servers(snapshot, machine) for machine in simple}
     return {name: f"its proxy lacks {host_list(servers)}" for name, servers in missing.items() if servers}
 
@@ -104,7 +105,7 @@ def plan_repairs(snapshot: Snapshot, options: RollOptions, reports: Mapping[str,
     outdated = _outdated_proxies(snapshot, machines)
     sick = [machine for machine in machines if needed[machine.name] or machine.name in outdated]
     # Every node reaches the API through the load balancers.
-    order = roll_order(sick, snapshot.etcd, snapshot.vip, options.pools, first=[snapshot.names(BALANCER)])
+    order = roll_order(sick, snapshot.etcd, snapshot.vip, options.pools, first=[snapshot.names(LOAD_BALANCER)])
     rows = [[name, needed[name][repair], str(repair)] for name in order.hosts for repair in _in_order(needed[name])]
     rows += [[name, found, "update the backends of HAProxy"] for name, found in outdated.items()]
     lines: list[str | PlanTable] = [

@@ -18,8 +18,6 @@ from typing import Any
 from ..certificates.inventory import (
     API_ETCD_CLIENT,
     CA,
-    CONTROL_PLANE,
-    ETCD,
     FORMER_CAS,
     KUBELET_PORT,
     ROTATION_RECORD,
@@ -27,6 +25,7 @@ from ..certificates.inventory import (
 )
 from ..common import pem
 from ..common.background import in_background
+from ..common.machine_roles import CONTROL_PLANE, ETCD
 from ..common.paths import LEAK_RECORD
 from ..common.x509 import expiry_of
 from ..common.yaml_source import load_yaml

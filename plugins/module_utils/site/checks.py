@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ..cluster.facts import KubernetesFacts, NodeInfo
-from ..cluster.inputs import CONTROL_PLANE, ETCD, LB, SiteInputs
+from ..cluster.inputs import SiteInputs
 from ..common.findings import Finding, fatal, warning
 from ..common.login_errors import login_step
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER
 from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Playbook, Rerun, Shell
 from ..common.report_rows import names
 from . import evidence as ev
@@ -30,7 +31,7 @@ def check_facts(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> list[Findi
         if not host.unreachable:
             step = "Check ansible_user and ansible_become. The host needs Python 3.9 or newer, and root access"
             findings.append(fatal(host.name, "facts", f"cannot read its facts: {problem}", login_step(problem) or step))
-        elif host.is_kubernetes or LB in host.groups or ETCD in host.groups:
+        elif host.is_kubernetes or LOAD_BALANCER in host.groups or ETCD in host.groups:
             step = login_step(problem) or NextStep(
                 "Nothing: this run skips it. ", Rerun().saying("Run the playbook again"), " when the host is back"
             )

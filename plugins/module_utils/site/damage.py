@@ -12,8 +12,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ..cluster.facts import KubernetesFacts, NodeInfo
-from ..cluster.inputs import CONTROL_PLANE, ETCD, SiteInputs
+from ..cluster.inputs import SiteInputs
 from ..common.findings import Finding, fatal
+from ..common.machine_roles import CONTROL_PLANE, ETCD
 from ..host.damage_advice import CHECK, describe, repair_step
 from ..host.damaged_files import CLUSTER_CA, ETCD_CA, SHARED_FILES, SHARED_KEYS
 from ..host.shared_keys import split_by_majority

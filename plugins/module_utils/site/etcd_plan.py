@@ -13,9 +13,10 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 
 from ..cluster.facts import NodeInfo
-from ..cluster.inputs import CONTROL_PLANE, ETCD, SiteInputs
+from ..cluster.inputs import SiteInputs
 from ..common.findings import Finding, fatal
 from ..common.host_choice import best_host
+from ..common.machine_roles import CONTROL_PLANE, ETCD
 from ..common.next_steps import THEN_RERUN, NextStep, Playbook
 from ..common.x509 import same_ca
 from ..etcd.cluster_status import EtcdStatus, client_url, peer_url

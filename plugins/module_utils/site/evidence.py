@@ -11,7 +11,8 @@ from dataclasses import dataclass
 
 from ..cluster.api_responses import ApiAddresses, ApiResponses
 from ..cluster.facts import KubernetesFacts, NodeInfo
-from ..cluster.inputs import CONTROL_PLANE, ETCD, SiteInputs
+from ..cluster.inputs import SiteInputs
+from ..common.machine_roles import CONTROL_PLANE, ETCD
 from ..common.x509 import same_ca
 from . import etcd_plan
 

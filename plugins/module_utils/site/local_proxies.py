@@ -10,8 +10,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..cluster.facts import NodeInfo
-from ..cluster.inputs import CONTROL_PLANE, SiteInputs
+from ..cluster.inputs import SiteInputs
 from ..common import pem
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.report_rows import names
 from ..common.urls import host_port
 

@@ -11,10 +11,11 @@ from typing import Any
 
 from ..cluster.api_responses import THE_VIP
 from ..cluster.facts import NodeInfo, endpoint_change
-from ..cluster.inputs import CONTROL_PLANE, ETCD, LB, WORKER, HostInputs, SiteInputs
+from ..cluster.inputs import HostInputs, SiteInputs
 from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.host_choice import best_host
 from ..common.login_errors import login_step
+from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, WORKER
 from ..common.next_steps import OR, AddHost, Manual, NextStep, Playbook, SetVariable
 from ..common.report_rows import names
 from ..common.urls import host_port
@@ -106,7 +107,7 @@ class SitePlan:
 
 
 def _action_without_kubelet(host: HostInputs) -> str:
-    return ONLY_ETCD if ETCD in host.groups else ONLY_LB if LB in host.groups else KEEP
+    return ONLY_ETCD if ETCD in host.groups else ONLY_LB if LOAD_BALANCER in host.groups else KEEP
 
 
 def _refused(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], findings: list[Finding]) -> SitePlan:
@@ -233,7 +234,10 @@ def _existing_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidenc
 
 
 def _vip_fault(inputs: SiteInputs, evidence: Evidence, *, joins: bool) -> Finding:
-    live, balancers = ", ".join(sorted(evidence.api.live)), ", ".join(inputs.names(LB)) or "the load balancers"
+    live, balancers = (
+        ", ".join(sorted(evidence.api.live)),
+        ", ".join(inputs.names(LOAD_BALANCER)) or "the load balancers",
+    )
     found = (
         f"nothing responds at the VIP {host_port(inputs.vip_host, inputs.api_port)}, but the API servers of {live} work"
     )

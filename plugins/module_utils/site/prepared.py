@@ -6,7 +6,8 @@
 from __future__ import annotations
 
 from ..cluster.facts import NodeInfo
-from ..cluster.inputs import CONTROL_PLANE, LB, HostInputs
+from ..cluster.inputs import HostInputs
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER
 
 # The receipts that the roles write on a prepared host.
 RECEIPTS = ("kube_host",)
@@ -23,7 +24,7 @@ ETCD_RECEIPTS = ("kube_bundle_files", "etcd")
 
 def is_prepared(host: HostInputs, node: NodeInfo, *, has_proxy: bool = False) -> bool:
     """Whether every preparation task last ran with the inputs that it would get in this run."""
-    needed = RECEIPTS + NODE_RECEIPTS * host.is_kubernetes + LB_RECEIPTS * (LB in host.groups or has_proxy)
+    needed = RECEIPTS + NODE_RECEIPTS * host.is_kubernetes + LB_RECEIPTS * (LOAD_BALANCER in host.groups or has_proxy)
     needed += ETCD_RECEIPTS * host.is_etcd_machine + CONTROL_PLANE_RECEIPTS * (CONTROL_PLANE in host.groups)
     proven = {name for name, inputs in node.receipts.items() if inputs == host.inputs}
     has_software = not host.is_kubernetes or any(proven.issuperset(names) for names in SOURCE_RECEIPTS)

@@ -10,11 +10,12 @@ from dataclasses import dataclass
 
 from ..common.findings import Finding, fatal
 from ..common.lost_machine import leave_out, reach_or, remove_first, replace_first
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.next_steps import OR, Manual, NextStep, Rerun, SetVariable, Shell, join_steps
 from ..common.unchecked import mapping
 from ..common.version import Version, known_version, parse_version
 from ..operation.checks import AGAIN, Snapshot, serves_only_clients
-from ..operation.snapshot import CONTROL_PLANE, Machine
+from ..operation.snapshot import Machine
 from ..releases import version_skew as skew
 from ..releases.chosen_versions import ETCD, ETCD_TAG, VARIABLES
 from ..releases.versions import release_for

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ..common.findings import Finding, fatal
+from ..common.machine_roles import ETCD
 from ..common.next_steps import AddHost, NextStep
 from ..common.version import parse_version
 from ..operation import maintenance as parts
@@ -17,7 +18,6 @@ from ..operation.order import RollOptions
 from ..operation.plan import OperationPlan
 from ..operation.rolling import OwnPlan, plan_roll
 from ..operation.schedule import Roll, Work
-from ..operation.snapshot import ETCD
 from ..releases import version_skew as skew
 from ..releases.chosen_versions import chosen_release
 

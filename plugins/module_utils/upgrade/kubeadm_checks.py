@@ -13,12 +13,12 @@ from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from ..common.findings import Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.next_steps import CONTROLLER, OR, AddHost, Manual, NextStep, Playbook, SetVariable, Shell
 from ..common.unchecked import mapping
 from ..common.version import Version, image_version, known_version, parse_version
 from ..kubeadm.proxy_mode import check_proxy_mode
 from ..operation.checks import Snapshot
-from ..operation.snapshot import CONTROL_PLANE
 from ..releases import version_skew as skew
 from ..releases.versions import component
 from .cluster import ADDONS

@@ -12,10 +12,10 @@ from ..cluster.node_address import check_address, lost_addresses, settings_befor
 from ..cluster.running_settings import ControlPlaneSettings, extra_args
 from ..cluster.setting_documents import API
 from ..common.findings import Finding, warning
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.next_steps import NextStep, SetVariable
 from ..common.version import parse_version
 from ..operation.checks import Snapshot
-from ..operation.snapshot import CONTROL_PLANE
 from . import host_checks, removed_features
 from .cluster import deprecated_findings
 from .facts import parse_upgrade_facts

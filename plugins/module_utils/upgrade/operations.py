@@ -12,13 +12,14 @@ from functools import cached_property
 from typing import Any, ClassVar
 
 from ..common.findings import Finding, fatal, warning
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.next_steps import OR, NextStep, Playbook, Rerun, SetVariable
 from ..common.text_tables import host_list
 from ..common.unchecked import mapping
 from ..common.version import Version, known_version, parse_version
 from ..operation.checks import Snapshot
 from ..operation.order import RollOptions
-from ..operation.snapshot import CONTROL_PLANE, Machine
+from ..operation.snapshot import Machine
 from ..releases.chosen_versions import CONTAINERD, RUNC, VARIABLES, Chosen, chosen_release
 from ..releases.versions import component
 from . import containerd

@@ -12,11 +12,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from ..common.machine_roles import CONTROL_PLANE
 from ..common.text_tables import natural
 from ..common.version import image_version, known_version
 from ..etcd.quorum import Cluster, Member, quorum
 from ..operation.schedule import Roll
-from ..operation.snapshot import CONTROL_PLANE
 from ..releases.versions import component
 
 # FINISH means that the node is upgraded but not yet back in service.

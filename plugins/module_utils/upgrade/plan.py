@@ -11,6 +11,7 @@ from typing import Any
 
 from ..cluster.stored_settings import stored_etcd
 from ..common.findings import Finding
+from ..common.machine_roles import CONTROL_PLANE, ETCD, WORKER
 from ..common.report_rows import counted
 from ..common.unchecked import mapping
 from ..common.version import known_version, parse_version
@@ -22,7 +23,6 @@ from ..operation.order import RollOptions
 from ..operation.plan import OperationPlan, PlanTable
 from ..operation.rolling import OwnPlan, plan_roll
 from ..operation.schedule import Roll, Work
-from ..operation.snapshot import CONTROL_PLANE, ETCD, WORKER
 from ..releases.versions import REGISTRY, images
 from . import kubeadm_checks
 from .checks import UpgradeScope, advice, check

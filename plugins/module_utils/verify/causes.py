@@ -48,8 +48,8 @@ class Layer:
 ADDONS = ("add-ons", "aggregated apis", "add-on proofs")
 TRAFFIC = ("pod network", "large packets", "service", "dns", "upstream dns")
 PODS = ("system pods", "nodes", "node conditions", "probe pods", *TRAFFIC)
-CONTROL_PLANE = ("etcd process", "etcd", "kube-apiserver", "api", "kube-controller-manager", "kube-scheduler")
-NODE = ("containerd", "kubelet", "kubelet api", "kube-proxy", "running pods", *CONTROL_PLANE, *PODS)
+CONTROL_PLANE_CHECKS = ("etcd process", "etcd", "kube-apiserver", "api", "kube-controller-manager", "kube-scheduler")
+NODE = ("containerd", "kubelet", "kubelet api", "kube-proxy", "running pods", *CONTROL_PLANE_CHECKS, *PODS)
 MACHINE = ("balancer services", "runtime service", "services", *NODE)
 DAEMONS = (
     "containerd", "kubelet", "kube-proxy", "coredns", "api access", "etcd process", "kube-apiserver",
@@ -77,7 +77,7 @@ LAYERS = (
     Layer("clocks", ("certificates", *MACHINE), LEADERS),
     Layer("outdated filter", (), ("kubelet api", *TRAFFIC), "packet filter", "has missed a change"),
     Layer("kernel", ("probe pods", *TRAFFIC)),
-    Layer("agreement", ("certificates", *CONTROL_PLANE, "kubelet api"), ("token keys", *TOKEN_CLIENTS)),
+    Layer("agreement", ("certificates", *CONTROL_PLANE_CHECKS, "kubelet api"), ("token keys", *TOKEN_CLIENTS)),
     Layer("token keys", (), TOKEN_CLIENTS),
     Layer("certificates", ("services", *NODE), ("api endpoint",), pattern=INVALID_CERTIFICATE),
     Layer("balancer services", ("local proxy",), VIP, "services", "haproxy|keepalived"),
@@ -90,18 +90,23 @@ LAYERS = (
     Layer("containerd", ("services", *NODE)),
     Layer("services", NODE),
     Layer("kubelet", NODE),
-    Layer("static pods", (*CONTROL_PLANE, "nodes"), ("etcd cluster", "api endpoint")),
-    Layer("manifests", ("running pods", "api version", *CONTROL_PLANE)),
+    Layer("static pods", (*CONTROL_PLANE_CHECKS, "nodes"), ("etcd cluster", "api endpoint")),
+    Layer("manifests", ("running pods", "api version", *CONTROL_PLANE_CHECKS)),
     Layer("running pods"),
     Layer("api version"),
-    Layer("etcd data", CONTROL_PLANE),
+    Layer("etcd data", CONTROL_PLANE_CHECKS),
     Layer("etcd alarm", (), API, "etcd", "alarm"),
-    Layer("etcd process", CONTROL_PLANE, ("etcd cluster",)),
+    Layer("etcd process", CONTROL_PLANE_CHECKS, ("etcd cluster",)),
     Layer("etcd cluster", (), ("etcd", *API), "etcd", "^cluster: ", is_never_blocked=True),
-    Layer("etcd", CONTROL_PLANE, pattern="unhealthy|not a member"),
+    Layer("etcd", CONTROL_PLANE_CHECKS, pattern="unhealthy|not a member"),
     # A control plane's other components connect to its own API server.
-    Layer("kube-apiserver", (*CONTROL_PLANE, "api access", "nodes"), ("api endpoint",)),
-    Layer("api", (*CONTROL_PLANE, "api access", "nodes"), ("api endpoint",), pattern=r"^(?!VIP: |cluster: )[^\s/]+: "),
+    Layer("kube-apiserver", (*CONTROL_PLANE_CHECKS, "api access", "nodes"), ("api endpoint",)),
+    Layer(
+        "api",
+        (*CONTROL_PLANE_CHECKS, "api access", "nodes"),
+        ("api endpoint",),
+        pattern=r"^(?!VIP: |cluster: )[^\s/]+: ",
+    ),
     Layer("api endpoint", (), API, "api", "^(?!VIP: .*the VIP does not work)"),
     Layer("outside vip", (), ("outside endpoint",), "vip", ONLY_OUTSIDE),
     Layer("outside endpoint", check="api", pattern=ONLY_OUTSIDE),

@@ -24,7 +24,7 @@ from .repairs import (
     rewrite_manifest,
 )
 
-CONTROL_PLANE = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
+CONTROL_PLANE_COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
 # The limit of the alert EtcdSlowDisk, rounded up to a bucket of etcd's histogram.
 SLOW_FSYNC_SECONDS = 0.128
 SLOW_FSYNC_SHARE = 0.01
@@ -73,7 +73,7 @@ def _proxy_row(name: str, error: str) -> Row:
 def check_static_pods(host: HostHealth, control_planes: Sequence[str], etcd_members: Sequence[str]) -> Iterator[Row]:
     if host.name not in control_planes or not host.is_node:
         return
-    for component in (*(["etcd"] if host.name in etcd_members else []), *CONTROL_PLANE):
+    for component in (*(["etcd"] if host.name in etcd_members else []), *CONTROL_PLANE_COMPONENTS):
         if row := _static_pod_row(host, component, etcd_members):
             is_rewritten = component in STATELESS and row.next_step == rewrite_manifest(component, host.name)
             yield replace(row, repair=LightRepair(WRITE_MANIFEST, component) if is_rewritten else None)

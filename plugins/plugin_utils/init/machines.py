@@ -16,7 +16,6 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import NodeInfo, parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.foreign import PAGE, ForeignHost, find_foreign
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.group_names import misnamed_groups
-from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs import CONTROL_PLANE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import (
     BALANCERS,
     ETCD,
@@ -27,6 +26,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import validators as read
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import is_address
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding, fatal
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import CONTROL_PLANE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import (
     OR,
     THEN_RERUN,

@@ -13,12 +13,12 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import first
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import ETCD
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import split_endpoint
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import parse_etcd_status
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.webhooks import webhook_findings
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import (
-    ETCD,
     ApiNode,
     ApiStatus,
     BalancerBackend,

@@ -18,7 +18,7 @@ from typing import Any
 
 from ansible import release
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs import WORKER
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import WORKER
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.file_digest import COLLECTION, tree_digest
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import role_arguments
 

@@ -12,9 +12,11 @@ from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import CONTROL_PLANE, ETCD, WORKER
+
 from ...module_utils.certificates.own_ca_variables import VARIABLES
 from ...module_utils.cluster.facts import NodeInfo
-from ...module_utils.cluster.inputs import CONTROL_PLANE, ETCD, WORKER, SiteInputs
+from ...module_utils.cluster.inputs import SiteInputs
 from ...module_utils.common.findings import Finding, fatal, warning
 from ...module_utils.common.next_steps import OR, NextStep, Playbook
 from ...module_utils.errors import InputError

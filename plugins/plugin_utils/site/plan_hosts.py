@@ -14,9 +14,11 @@ from ansible.errors import AnsibleError
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.own_ca_variables import NAMES as CA_VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.backup_encryption import wanted_by_site
-from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs import LB
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import (
+    LOAD_BALANCER_KEY,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.settings import NAMES as FIREWALL_VARIABLES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.user_files import parse_user_files
@@ -175,7 +177,7 @@ def _digest(hosts: PlanHosts, name: str, shared_digest: str, check_seconds: int)
         "groups": hosts.inputs[name]["groups"],
         "os_family": system.get("family"),
     }
-    if LB in machine["groups"]:
+    if LOAD_BALANCER_KEY in machine["groups"]:
         machine["keepalived"] = _keepalived_facts(hosts.facts[name], str(role_values.get("kube_vip") or ""))
     # The interval of a proxy's health checks depends on the number of workers.
     if check_seconds > 1:

@@ -8,8 +8,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import CONTROL_PLANE, WORKER
 from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.explanation import addon_namespace
-from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.peers import CONTROL_PLANE, WORKER, choose_hosts
+from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.peers import choose_hosts
 from ansible_collections.quorum.kubeadm.plugins.module_utils.compare.symptoms import (
     failing_hosts,
     is_comparable,

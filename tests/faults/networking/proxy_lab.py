@@ -16,7 +16,7 @@ import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import is_finished, is_ready
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.workloads import CONTROL_PLANE
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.workloads import CONTROL_PLANE_LABEL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from lab import inventory, nodes
 from lab import version as lab_version
@@ -148,7 +148,7 @@ class ProxyLab(LoggedCampaign):
         """The current address of each control plane."""
         return {
             node["metadata"]["name"]: row["address"]
-            for node in self.objects("nodes", "-l", CONTROL_PLANE)
+            for node in self.objects("nodes", "-l", CONTROL_PLANE_LABEL)
             for row in node["status"]["addresses"]
             if row["type"] == "InternalIP"
         }

@@ -9,7 +9,7 @@ from ansible_collections.quorum.kubeadm.plugins.action.ca_rotation_host import i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation import leak, slots
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import HostRecord, parse_record
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.steps import RotationHost
-from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CONTROL_PLANE, LOAD_BALANCER
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import CONTROL_PLANE, LOAD_BALANCER
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions import registers
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.ca_rotation.changes import HostStage

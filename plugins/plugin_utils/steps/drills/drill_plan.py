@@ -51,13 +51,13 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep
-from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import (
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import (
     CONTROL_PLANE,
     LOAD_BALANCER,
-    NODE,
     WORKER,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import NODE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.partition import plan_partition
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.partition_rules import Partition
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.plan import (

@@ -22,11 +22,12 @@ from datetime import datetime, timezone
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import ETCD
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pools import Pools
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import RollOptions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import ETCD, ClusterSnapshot, Machine
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import ClusterSnapshot, Machine
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import external_etcd
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.step import OperationStep
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import read_pools

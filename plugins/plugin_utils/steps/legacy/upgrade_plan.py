@@ -55,14 +55,14 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import ROLL_GROUP, RollOptions
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan, members_of
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import (
-    BALANCER,
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import (
     CONTROL_PLANE,
     ETCD,
+    LOAD_BALANCER,
     WORKER,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import ROLL_GROUP, RollOptions
+from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan, members_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import REGISTRY, parse_kube_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.operations import (
     ContainerdUpgrade,
@@ -123,7 +123,7 @@ def inspection_of(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> I
     roles = {name: list(control_plane) for name in options["control_planes"]}
     roles |= {name: [WORKER] for name in options["workers"] if name not in roles}
     for name in options["balancers"]:
-        roles.setdefault(name, []).append(BALANCER)
+        roles.setdefault(name, []).append(LOAD_BALANCER)
     return Inspection(
         roles,
         hosts=host_results(task_vars, list(roles), options["node_register"]),

@@ -37,11 +37,13 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import is_address, parse_address
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import split_endpoint, with_port
-from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.facts import (
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import (
     CONTROL_PLANE,
     LOAD_BALANCER,
     WORKER,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import split_endpoint, with_port
+from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.facts import (
     EndpointFacts,
     EndpointMachine,
     EndpointRequest,

@@ -69,6 +69,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs impo
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import removal_scope
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import (
+    CONTROL_PLANE,
+    LOAD_BALANCER,
+    key_of,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Playbook, Rerun
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import (
@@ -116,7 +121,7 @@ FIX = NextStep("Fix this problem", OR, ". If etcd has permanently lost quorum: "
 
 def inputs_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> RemovalInputs:
     names, replacement = as_names(options["names"]), options["replacement"].strip()
-    groups = {role: [str(name) for name in options["groups"].get(role) or []] for role in GROUP_NAMES}
+    groups = {role: [str(name) for name in options["groups"].get(key_of(role)) or []] for role in GROUP_NAMES}
     scope = removal_scope({GROUP_NAMES[role]: members for role, members in groups.items()}, names, replacement)
     hosts = {}
     unreachable: dict[str, str] = {}
@@ -130,7 +135,7 @@ def inputs_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Remova
             (unreachable if is_unreachable else unreadable)[name] = problem
     addresses = {name: address_of(name, hostvars[name]) for name in scope}
     cluster = plain(options["cluster"].get("cluster") or {})
-    planes = {name: addresses[name] for name in groups["control_plane"] if name in addresses}
+    planes = {name: addresses[name] for name in groups[CONTROL_PLANE] if name in addresses}
     vip_port = endpoint_of(options["vip_url"])[1]
     api = ApiAddresses(planes, options["api_port"], options["vip"], vip_port).seen_by_client(cluster)
     return RemovalInputs(
@@ -145,7 +150,9 @@ def inputs_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Remova
         live_apis=api.live,
         vip=options["vip"],
         vip_responds=api.vip_responds,
-        balancers={name: plain(hostvars[name].get(options["balancer_register"]) or {}) for name in groups["lb"]},
+        balancers={
+            name: plain(hostvars[name].get(options["balancer_register"]) or {}) for name in groups[LOAD_BALANCER]
+        },
         drains=plain(options["drains"]),
         policy=options["policy"],
         api_via=options["api_via"],

@@ -18,11 +18,11 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import CONTROL_PLANE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.pools import Pools
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.checks import Snapshot
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import select
-from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.snapshot import CONTROL_PLANE
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers import ROLL_OPTIONS
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.operation.inspection import read_inspection

@@ -8,19 +8,21 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import (
     CA,
-    CONTROL_PLANE,
-    ETCD,
     KUBEADM,
     KUBECONFIG,
     LEAF,
-    LOAD_BALANCER,
     MEMORY,
     NOT_RENEWED,
     ON_ETCD,
-    ROLES,
-    WORKER,
     CertificateLocation,
     certificate_locations,
+)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import (
+    CONTROL_PLANE,
+    ETCD,
+    LOAD_BALANCER,
+    ROLES,
+    WORKER,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import etcd_certificates as etcd_pki
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade import host as host_upgrade

@@ -11,13 +11,12 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import (
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import (
     CONTROL_PLANE,
-    DRILLS,
     LOAD_BALANCER,
-    NODE,
     WORKER,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import DRILLS, NODE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.checks import (
     BalancerFacts,
     DrillFacts,

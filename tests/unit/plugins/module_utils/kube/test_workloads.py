@@ -20,9 +20,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.workloads impo
 from tests.unit.plugins.module_utils.kube.test_node_labels import labels_of, make_node, merged, taints_of
 
 Object = dict[str, Any]
-TAINT, SOFT = workloads.TAINT, (workloads.CONTROL_PLANE, "PreferNoSchedule")
+TAINT, SOFT = workloads.TAINT, (workloads.CONTROL_PLANE_LABEL, "PreferNoSchedule")
 # The labels and taints that kubeadm sets on a control plane node.
-MARKED = ({workloads.CONTROL_PLANE: "", workloads.LABEL: ""}, {TAINT: ""})
+MARKED = ({workloads.CONTROL_PLANE_LABEL: "", workloads.LABEL: ""}, {TAINT: ""})
 
 
 @pytest.mark.parametrize(
@@ -69,8 +69,8 @@ def test_what_happens_to_the_marks(
         ("control_plane", None, False),
         ("control_plane", [], True),
         ("control_plane", [{"key": "dedicated", "effect": "NoSchedule"}], True),
-        ("control_plane", [{"key": workloads.CONTROL_PLANE, "effect": "NoSchedule"}], False),
-        ("control_plane", [{"key": workloads.CONTROL_PLANE, "effect": "PreferNoSchedule"}], True),
+        ("control_plane", [{"key": workloads.CONTROL_PLANE_LABEL, "effect": "NoSchedule"}], False),
+        ("control_plane", [{"key": workloads.CONTROL_PLANE_LABEL, "effect": "PreferNoSchedule"}], True),
     ],
 )
 def test_where_ordinary_pods_can_run(role: str, taints: list[dict[str, str]] | None, expected: bool) -> None:
@@ -93,7 +93,7 @@ def test_into_kube_node_and_out_of_it_again() -> None:
     start = make_node(*MARKED)
     inside = site(start, True)
     assert marks(inside) == (False, False)
-    assert workloads.CONTROL_PLANE in labels_of(inside), "it is a control plane still"
+    assert workloads.CONTROL_PLANE_LABEL in labels_of(inside), "it is a control plane still"
     outside = site(inside, False)
     assert (labels_of(outside), taints_of(outside)) == (labels_of(start), taints_of(start))
     assert node_labels.MANAGED_ANNOTATION not in outside["metadata"]["annotations"]
@@ -117,7 +117,7 @@ def test_a_control_plane_that_joined_with_the_variable_is_closed_by_false_too() 
 
 
 def test_a_control_plane_that_somebody_opened_by_hand_stays_open() -> None:
-    assert marks(site(make_node({workloads.CONTROL_PLANE: ""}, {}), False)) == (False, False)
+    assert marks(site(make_node({workloads.CONTROL_PLANE_LABEL: ""}, {}), False)) == (False, False)
 
 
 def test_marks_that_somebody_sets_by_hand_stay() -> None:
