@@ -46,6 +46,7 @@ nav:
       - test-status.md
       - requirements.md
       - install.md
+      - example.md
       - adopt.md
       - adopt-installers.md
       - applications.md

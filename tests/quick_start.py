@@ -13,6 +13,7 @@ from pathlib import Path
 from tests import page_commands
 
 ROOT = Path(__file__).resolve().parent.parent
+INSTALL_GUIDE = ROOT / "docs" / "install.md"
 EXAMPLES = ("192.0.2.21", "192.0.2.22", "192.0.2.23")
 ARCHIVE = "quorum-kubeadm-*.tar.gz"
 MACHINES = re.compile(r"quorum\.kubeadm\.init -i (\S+)")
@@ -33,7 +34,8 @@ def read(machines: Sequence[str] = EXAMPLES) -> QuickStart:
     """The README's commands for one or three machines, with these in place of the example addresses."""
     text = page_commands.section(ROOT / "README.md", "Quick start")
     install, _init, site, kubectl = page_commands.blocks(text)[0].splitlines()
-    commands = page_commands.commands(text)
+    # The install guide has the variants: the archive, and one machine.
+    commands = page_commands.commands(text) + page_commands.commands(INSTALL_GUIDE.read_text(encoding="utf-8"))
     (unpack,) = (command for command in commands if ARCHIVE in command)
     examples = EXAMPLES[: len(machines)]
     init = next(command for command in commands if machines_of(command) == examples)
@@ -49,5 +51,5 @@ def machines_of(command: str) -> tuple[str, ...]:
 
 def own_project() -> list[str]:
     """The commands that install the archive in the current directory with ansible-galaxy."""
-    commands = page_commands.commands(page_commands.section(ROOT / "docs" / "install.md", "Your own project"))
+    commands = page_commands.commands(page_commands.section(INSTALL_GUIDE, "Your own project"))
     return [page_commands.substitute(command, {"PATH_TO_ARCHIVE_OR_CHECKOUT": ARCHIVE}) for command in commands]

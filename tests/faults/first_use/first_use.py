@@ -3,7 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A new user's first hour: the README's commands and the manual's numbered steps, read from their text.
 
-With --keep, it can resume at any step. Steps 3 to 6 need the cluster of step 2, and the others start afresh:
+With --keep, it can resume at any step. Steps 3 to 6 need the cluster of step 2, steps 10 to 13 that of step 9, and the
+others start afresh. Step 4 also runs after step 11. Step 13 needs step 6 or 12, Debian's pebble, and cert-manager's
+chart and images in ADDON_FILES (see lab/README.md):
 
     python3 -m tests.faults first-use --keep --points 2-3
 
@@ -21,9 +23,10 @@ from functools import partial
 
 from lab.podman import containers, inside
 from lab.quick_start import container_settings
+from lab.releases import RELINKED
 from tests import quick_start
 from tests.e2e.support import Run, Site
-from tests.faults.first_use import first_use_init, first_use_runbooks
+from tests.faults.first_use import first_use_init, first_use_runbooks, first_use_tasks
 from tests.faults.first_use.first_use_lab import (
     INVENTORY,
     OVERRIDES,
@@ -37,10 +40,11 @@ from tests.faults.reports import report_rows
 from tests.faults.support import logged_campaign
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Failed, Passed
+from tests.lanes import KUBE_VERSION
 
-NAME, STEPS = "first-use", range(1, 9)
+NAME, STEPS = "first-use", range(1, 14)
 MACHINES = ("cp1", "cp2", "cp3")
-ON_THREE_MACHINES = range(3, 7)
+ON_EXISTING_CLUSTER = (*range(3, 7), *range(10, 14))
 BACKUP_TIMER = "quorum-kubeadm-etcd-backup.timer"
 TIMERS = (BACKUP_TIMER, "quorum-kubeadm-certificates.timer")
 TEST_TOOLS = {"ansible-lint", "hypothesis", "kubernetes", "molecule", "mypy", "pytest", "ruff"}
@@ -141,8 +145,12 @@ def init_from_archive(lab: FirstUseLab, start: quick_start.QuickStart, names: Se
     require(start.site in lab.shell(start.init).text, f"init has not printed `{start.site}`")
 
 
-def follow_readme(lab: FirstUseLab, names: Sequence[str]) -> str:
-    set_up = partial(init_from_archive, lab, quick_start.read([lab.dns_name(name) for name in names]), names)
+def follow_readme(lab: FirstUseLab, names: Sequence[str], older_version: str = "") -> str:
+    start = quick_start.read([lab.dns_name(name) for name in names])
+    if older_version:
+        lab.site.version = older_version
+        start = replace(start, init=f"{start.init} -e kube_version={older_version}")
+    set_up = partial(init_from_archive, lab, start, names)
 
     def check() -> Iterator[str]:
         for name in names:
@@ -199,13 +207,19 @@ def groups(lab: FirstUseLab) -> dict[int, Steps]:
             ("the README on one machine, from the archive", partial(follow_readme, lab, MACHINES[:1])),
             ("a hand-written INI inventory, from a checkout", partial(write_inventory_by_hand, lab)),
         ],
+        9: [
+            ("the README with the previous patch release", partial(follow_readme, lab, MACHINES, RELINKED)),
+            *first_use_tasks.steps(lab),
+        ],
     }
 
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     # A lab for monitors has the package repository.
     lab = FirstUseLab(Site(replace(site.settings, monitored=True, isolated=True), MACHINES, site.work), NAME)
-    if min(only, default=0) in ON_THREE_MACHINES:
+    # All steps use the same mock upstream, because another one would have another signing key.
+    lab.site.releases = (RELINKED, KUBE_VERSION)
+    if min(only, default=0) in ON_EXISTING_CLUSTER:
         lab.update_collection()
     return lab.rows(groups(lab), only)
 
@@ -218,7 +232,7 @@ def section(data: report_rows.Run) -> list[str]:
         "of the example addresses. The machines are Debian containers that refuse root, and host keys are checked. "
         "The machines resolve upstream's names to the lab's mock, trust its CA, and have a local Debian repository. "
         "The host forwards none of their traffic out of the lab. The tutorial's images are imported into them, and its "
-        "manifests are put into the controller's cache. "
+        "manifests are put into the controller's cache. Pebble stands in for Let's Encrypt. "
         f"One file, `{OVERRIDES}`, is added to the inventory directory. It sets `kube_source_key_fingerprint` and "
         f"`kube_source_checksums` for the mock, and these variables for containers: {overrides}, and "
         "`kube_host_swap: keep` if the lab's host has swap. `init` runs before that, so it reports the findings that "

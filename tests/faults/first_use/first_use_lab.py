@@ -147,6 +147,13 @@ class FirstUseLab(LoggedCampaign):
                 self.controller.write(f"{directory}/group_vars/{group}.yml", "kube_host_swap: keep\n")
         self.controller.write(f"{directory}/{OVERRIDES}", json.dumps({"all": {"vars": variables}}, indent=1))
 
+    def override_checksum(self, url: str, checksum: str) -> None:
+        """Accept the lab's copy of a file that differs from upstream's."""
+        name = f"{INVENTORY}/{OVERRIDES}"
+        content = json.loads(self.controller.path(name).read_text(encoding="utf-8"))
+        content["all"]["vars"]["kube_source_checksums"][url] = checksum
+        self.controller.write(name, json.dumps(content, indent=1))
+
     def shell(self, command: str, check: bool = True) -> Run:
         """Run a command as the user. With `check`, it must succeed without a warning from Ansible."""
         self.progress(f"$ {command[:160]}")

@@ -11,10 +11,13 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
+import yaml
+
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.times import parse_time
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.upstream_files import published_file
 from lab import addon_files, addons, extended, faults, s3
+from lab.cache import file_sha256
 from lab.podman import containers, inside
 from lab.settings import CHECKOUT, Settings
 from lab.shell import parallel, run
@@ -26,7 +29,7 @@ from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import Passed
 
 DOCS = CHECKOUT / "docs"
-REPLACE = (DOCS / "nodes.md", "Replace a dead control plane")
+REPLACE = (DOCS / "nodes.md", "Replace a dead control plane node")
 BACK_UP = (DOCS / "backups.md", "Back up to S3")
 RESTORE = (DOCS / "disaster-recovery.md", "Restore a snapshot")
 TUTORIAL = (DOCS / "applications.md", "Your first application")
@@ -34,6 +37,9 @@ MACHINES = ("cp1", "cp2", "cp3")
 ADDRESS, ENDPOINT, BUCKET = "192.0.2.21", "https://s3.example.com", "prod-backups"
 ADDONS = ("traefik", "local-path")
 SETTINGS, SECRET = f"{INVENTORY}/group_vars/all.yml", f"{HOME}/typed-secret"
+HOSTS = f"{INVENTORY}/hosts.yml"
+# The time between a loss and the operator's first command.
+REACTION_SECONDS = 10.0
 CACHE = f"{HOME}/.cache/quorum-kubeadm"
 APPENDED = re.compile(rf"cat >>{re.escape(SETTINGS)} <<'EOF'\n(.*)EOF", re.DOTALL)
 CONFIRMATION = re.compile(r"-e confirm=(\S+)")
@@ -76,21 +82,37 @@ class Reader:
         return Passed(f"{self.count} commands; {note}. {self.warning}".strip())
 
 
-def replace_control_plane(lab: FirstUseLab) -> str:
-    settings, dead, began = lab.site.settings, MACHINES[0], int(time.time())
-    if containers(settings)[dead].running:
-        faults.kill(settings, [dead])
-    lab.replace_machines([dead])
+def inventory_hosts(lab: FirstUseLab) -> list[str]:
+    return list(yaml.safe_load(lab.controller.path(HOSTS).read_text(encoding="utf-8"))["all"]["hosts"])
+
+
+def answer_ssh_prompts(lab: FirstUseLab) -> None:
+    """Provide the script with which a Reader accepts a host key."""
     answer = lab.work / "answer-yes"
     answer.write_text("#!/bin/sh\necho yes\n", encoding="utf-8")
     lab.controller.provide(answer)
+
+
+def replace_control_plane(lab: FirstUseLab) -> str:
+    """The page's commands for the host key are the first that need the fresh machine."""
+    settings, dead, began = lab.site.settings, MACHINES[0], int(time.time())
+    written = commands(REPLACE)
+    first_key_command = next(index for index, command in enumerate(written) if command.startswith("ssh-keygen"))
     reader = Reader(lab, {ADDRESS: lab.dns_name(dead)})
-    reader.follow(commands(REPLACE))
-    lab.wait_until_ready(MACHINES)
+    if containers(settings)[dead].running:
+        faults.kill(settings, [dead])
+    time.sleep(REACTION_SECONDS)
+    reader.follow(written[:first_key_command])
+    lab.replace_machines([dead])
+    answer_ssh_prompts(lab)
+    reader.follow(written[first_key_command:])
+    lab.wait_until_ready(inventory_hosts(lab))
     created = {name: parse_time(node["metadata"]["creationTimestamp"]) for name, node in lab.nodes().items()}
     new = [name for name, when in created.items() if when.timestamp() >= began]
     require(new == [dead], f"the new Nodes are {new}")
-    return reader.passed(f"{dead} has joined from a fresh machine with a new host key")
+    return reader.passed(
+        f"kubectl works after `status`, and {dead} has joined from a fresh machine with a new host key"
+    )
 
 
 def back_up(reader: Reader) -> None:
@@ -147,11 +169,13 @@ def provide_addon(lab: FirstUseLab, name: str) -> None:
     """The mock upstream has no add-ons, so put the images on the nodes and the manifests in the controller's cache."""
     settings, addon = lab.site.settings, catalog.load(name)
     archive = addons.archive_of(settings.cache, addon) / extended.ARCHIVE
-    parallel(partial(import_images, settings, archive), MACHINES)
+    parallel(partial(import_images, settings, archive), inventory_hosts(lab))
     for file in (file for step in addon.steps if not step.when for file in step.files):
         source = addon_files.local_copy(settings.cache, addon_files.Wanted(name, addon.version, file.url, file.sha256))
         published = published_file(addon, file)
         lab.controller.write(f"{CACHE}/{published.folder}/{published.cache_name}", source.read_bytes())
+        if (checksum := file_sha256(source)) != file.sha256:
+            lab.override_checksum(file.url, checksum)
 
 
 def first_application(lab: FirstUseLab) -> str:
@@ -172,7 +196,7 @@ def first_application(lab: FirstUseLab) -> str:
 def steps(lab: FirstUseLab) -> Steps:
     """The application comes last, because a fresh machine could not pull the images of its add-ons."""
     return [
-        ("nodes.md: a powered-off control plane is replaced", partial(replace_control_plane, lab)),
+        ("nodes.md: the first machine dies, and is replaced", partial(replace_control_plane, lab)),
         ("backups.md and disaster-recovery.md: a backup is restored from S3", partial(restore_from_s3, lab)),
         ("applications.md: the first application responds", partial(first_application, lab)),
     ]

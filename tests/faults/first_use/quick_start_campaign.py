@@ -21,12 +21,13 @@ from urllib.parse import urlsplit
 from bench.operations import PLANNED_SECONDS
 from lab.podman import containers, inside
 from lab.releases import RELINKED
-from tests import page_commands, quick_start
+from tests import quick_start
 from tests.e2e.support import Site
 from tests.faults.first_use import first_use
 from tests.faults.first_use import quick_start_recovery as recovery
 from tests.faults.first_use.first_use_lab import INVENTORY
-from tests.faults.first_use.first_use_runbooks import DOCS, commands
+from tests.faults.first_use.first_use_runbooks import commands
+from tests.faults.first_use.first_use_tasks import UPGRADE
 from tests.faults.first_use.quick_start_lab import NODES, PLANES, RATE, RATE_WITHOUT_LIMIT, QuickStartLab, playbook
 from tests.faults.networking.proxy_lab import context_servers, require
 from tests.faults.reports import report_rows
@@ -36,7 +37,6 @@ from tests.lanes import KUBE_VERSION
 
 NAME, STEPS = "quick-start", range(1, 14)
 MACHINES, ADDED, WORKER = ("cp1",), ("cp2", "cp3"), "w1"
-UPGRADE = (DOCS / "upgrade.md", "Upgrade Kubernetes")
 COLLEAGUE = f"{INVENTORY}/.kube/alice.kubeconfig"
 # How long kubectl is probed through the DNS name with a dead machine, and how long each process may take.
 DEAD_SECONDS, PATIENCE_SECONDS = 45.0, 60.0
@@ -71,14 +71,14 @@ def add_worker(lab: QuickStartLab) -> None:
 
 
 def upgrade_command() -> str:
-    """The manual's first command is only the preview."""
-    return page_commands.substitute(commands(UPGRADE)[1], {"INVENTORY": INVENTORY})
+    """The manual's command that follows the backup and the preview. It takes the version from the inventory."""
+    return commands(UPGRADE)[2]
 
 
 def upgrade(lab: QuickStartLab) -> None:
+    lab.set_variables(kube_version=KUBE_VERSION)
     with lab.long_running_client(), lab.probed(PLANNED_SECONDS):
         lab.run(upgrade_command())
-    lab.set_variables(kube_version=KUBE_VERSION)
     versions = {node["status"]["nodeInfo"]["kubeletVersion"] for node in lab.nodes().values()}
     require(versions == {f"v{KUBE_VERSION}"}, f"the kubelets run {sorted(versions)}")
     lab.check_cluster()

@@ -21,7 +21,7 @@ from lab.podman import containers, inside
 from tests import page_commands
 from tests.faults.first_use.first_use_controller import HOME
 from tests.faults.first_use.first_use_lab import failure
-from tests.faults.first_use.first_use_runbooks import DOCS, commands
+from tests.faults.first_use.first_use_runbooks import DOCS, REACTION_SECONDS, commands
 from tests.faults.first_use.quick_start_lab import PLANES, QuickStartLab, playbook
 from tests.faults.networking.proxy_lab import require
 from tests.faults.support.cases import newest_backup
@@ -29,8 +29,6 @@ from tests.faults.support.cases import newest_backup
 RECOVER = (DOCS / "disaster-recovery.md", "Recover quorum")
 RESTORE = (DOCS / "disaster-recovery.md", "Restore all control planes")
 PREVIEW_SECONDS, FIRST_WRITE_SECONDS = 20.0, 45.0
-# The time between a loss and the operator's first command.
-REACTION_SECONDS = 10.0
 WRITE_RATE = 1.0
 PLAYBOOK_COMMAND = re.compile(r"ansible-playbook quorum\.kubeadm\.\w+ .*")
 CONFIRMED_COMMAND = re.compile(r"ansible-playbook .* -e confirm=.*")

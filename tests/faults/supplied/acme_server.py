@@ -36,10 +36,11 @@ START_SECONDS = 60.0
 
 @dataclass(frozen=True)
 class AcmeServer:
-    """work: a directory on the host, for copies of the server's files."""
+    """work: a directory on the host, for copies of the server's files. ingress: its address, unless MetalLB has it."""
 
     lab: Settings
     work: Path
+    ingress: str = ""
 
     @property
     def address(self) -> str:
@@ -52,7 +53,8 @@ class AcmeServer:
         self.down()
         run(["podman", "cp", self._files(), f"{self.lab.container(NODE)}:{FOLDER}"])
         dns = f"{self.address}:{DNS_PORT}"
-        answers = (f"-defaultIPv4={addons.ingress_address(self.lab)}", "-defaultIPv6=", f"-dns01={dns}")
+        ingress = self.ingress or addons.ingress_address(self.lab)
+        answers = (f"-defaultIPv4={ingress}", "-defaultIPv6=", f"-dns01={dns}")
         self._start(DNS, *answers, "-http01=", "-https01=", "-tlsalpn01=", "-management=127.0.0.1:8055")
         self._start(ACME, "-config=config.json", f"-dnsserver={dns}")
         wait_for("The ACME server", lambda: bool(self._root()), START_SECONDS, 1.0)

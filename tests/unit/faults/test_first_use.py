@@ -9,12 +9,14 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
+import yaml
 
 from lab.quick_start import container_settings
 from tests import page_commands
 from tests.e2e.support import Run
-from tests.faults.first_use import first_use, first_use_controller, first_use_lab
+from tests.faults.first_use import first_use, first_use_controller, first_use_lab, first_use_runbooks, first_use_tasks
 from tests.faults.support import numbered_steps
+from tests.lanes import KUBE_VERSION
 
 PAGE = """\
 # Title
@@ -100,3 +102,42 @@ def test_only_warnings_of_ansible_fail_a_step(line: str, *, is_problem: bool) ->
 
 def test_the_report_knows_every_step() -> None:
     assert numbered_steps.numbers(first_use.groups(Mock())) == list(first_use.STEPS)
+
+
+def followed(place: tuple[Path, str], settings: str, values: dict[str, str]) -> list[str]:
+    """The commands of a section, with the edited settings at their place among them."""
+    events: list[str] = []
+    reader = Mock(values=values, follow=events.extend, settings=lambda: settings)
+    reader.lab.controller.write = lambda _name, text: events.append(text)
+    first_use_tasks.follow_with_edit(reader, place)
+    return events
+
+
+def test_the_version_is_edited_between_the_backup_and_the_upgrade() -> None:
+    settings = "# Pinned.\nkube_version: 1.0.0\n\nsecret: !vault |\n  text\n"
+    backup, edited, preview, upgrade, _nodes = followed(first_use_tasks.UPGRADE, settings, {})
+    assert "backup_etcd" in backup
+    assert edited == settings.replace("1.0.0", KUBE_VERSION)
+    assert preview == f"{upgrade} --check"
+
+
+def test_https_extends_the_addons_of_the_first_application() -> None:
+    appended = first_use_runbooks.APPENDED.fullmatch(first_use_runbooks.commands(first_use_runbooks.TUTORIAL)[0])
+    assert appended
+    account = first_use_tasks.ACME_ACCOUNT
+    values = {account: f'{account}, acme_ca: "a\\nb"'}
+    _helm, edited, site, *_others, request = followed(first_use_tasks.HTTPS, appended[1], values)
+    assert edited.startswith(appended[1])
+    assert yaml.safe_load(edited)["kube_addons"][-1]["settings"]["acme_ca"] == "a\nb"
+    assert "quorum.kubeadm.site" in site
+    assert request.endswith(f"https://{first_use_tasks.HOST_NAME}/")
+
+
+def test_the_pages_use_the_names_that_the_campaign_replaces() -> None:
+    host_key, init, join, _nodes = first_use_runbooks.commands(first_use_tasks.ADD_WORKER)
+    assert first_use_tasks.WORKER_ADDRESS in host_key
+    assert init.endswith(f"init_add={first_use_tasks.WORKER_ADDRESS}")
+    assert join.endswith(f"nodes={first_use_tasks.WORKER}")
+    status, _nodes, forget_key, *_others = first_use_runbooks.commands(first_use_runbooks.REPLACE)
+    assert "quorum.kubeadm.status" in status
+    assert forget_key == f"ssh-keygen -R {first_use_runbooks.ADDRESS}"

@@ -37,7 +37,7 @@ def test_the_report_knows_every_step() -> None:
 
 
 def test_the_manual_has_the_commands() -> None:
-    assert campaign.upgrade_command() == playbook("upgrade", f"kube_version={KUBE_VERSION}")
+    assert campaign.upgrade_command() == playbook("upgrade")
     assert commands(recovery.RECOVER)[0] == playbook("recover_quorum", "lost_nodes=cp2,cp3")
     files = f"snapshot=~/restore/{recovery.DOWNLOADS['db']}", "pki_archive=~/restore/pki.tar.gz"
     assert commands(recovery.RESTORE)[0] == playbook("restore_cluster", *files)
