@@ -29,7 +29,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks impor
     check_api_servers,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.nodes import check_nodes
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init_login import login_result
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.init.init_login import login_result
 from docs.reference.source import fill
 from lab.releases import DEFAULT, RELEASES
 from tests.unit import healthy_certificates
