@@ -27,7 +27,7 @@ from tests.faults.networking.proxy_lab import require
 from tests.faults.support.cases import newest_backup
 
 RECOVER = (DOCS / "disaster-recovery.md", "Recover quorum")
-RESTORE = (DOCS / "disaster-recovery.md", "Restore all control planes")
+RESTORE = (DOCS / "disaster-recovery.md", "Restore all control plane nodes")
 PREVIEW_SECONDS, FIRST_WRITE_SECONDS = 20.0, 45.0
 WRITE_RATE = 1.0
 PLAYBOOK_COMMAND = re.compile(r"ansible-playbook quorum\.kubeadm\.\w+ .*")
