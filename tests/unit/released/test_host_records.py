@@ -70,7 +70,7 @@ def test_an_endpoint_change_is_resumed_and_then_retired(tmp_path: Path) -> None:
     changes: dict[str, dict[str, Any]] = {name: {"change": switching} for name in endpoints.ROLES}
     changes["w1"]["restart_due"] = True
     resumed = endpoints.plan(endpoints.switched(**changes))
-    assert (resumed.is_refused, resumed.groups["kubelet"]) == (False, ["w1"])
+    assert (resumed.is_refused, resumed.groups["kube_endpoint_kubelet"]) == (False, ["w1"])
     assert resumed.values["last_record"]["previous"] == switched["previous"]
 
     finished = endpoints.switched(**{name: {"change": switched} for name in endpoints.ROLES})
