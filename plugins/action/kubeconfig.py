@@ -77,7 +77,7 @@ def store(
     endpoints: Collection[str] = (),
     *,
     new_endpoint: bool = False,
-    effects: bool,
+    check_mode: bool,
 ) -> dict[str, Any]:
     """Write the control plane's kubeconfig to dest without losing anything that dest already holds."""
     source = parse_admin(admin)
@@ -86,20 +86,22 @@ def store(
     stored = read_replaceable(dest, source.ca_pem, servers.urls if servers.replace(source.server) else [source.server])
     if not (stored and stored.holds(source.ca_pem)):
         content = for_controller(admin, servers, health)
-        return _replace(dest, content, stored, "was for an earlier cluster at this endpoint", effects=effects)
+        return _replace(dest, content, stored, "was for an earlier cluster at this endpoint", check_mode=check_mode)
     if not stored.is_user_of(source):
         return {"changed": False, "warnings": [f"{dest} was not updated: its current context has another user"]}
     content = refreshed(stored, admin, servers, health, new_endpoint=new_endpoint)
     lost = stored if content != stored.content and has_comments(stored.content) else None
     tree = load_yaml(clean(content))
-    notice = move_notice(dest, stored.tree, tree, servers, effects=effects)
-    result = _replace(dest, content, lost, "had comments, which the update drops", effects=effects)
+    notice = move_notice(dest, stored.tree, tree, servers, check_mode=check_mode)
+    result = _replace(dest, content, lost, "had comments, which the update drops", check_mode=check_mode)
     if new_endpoint and (warnings := unused_endpoint(dest, tree, servers, health)):
         result["warnings"] = [*result.get("warnings", ()), *warnings]
     return result | ({"notice": notice} if notice else {})
 
 
-def _replace(dest: str, content: bytes, old: StoredKubeconfig | None, reason: str, *, effects: bool) -> dict[str, Any]:
+def _replace(
+    dest: str, content: bytes, old: StoredKubeconfig | None, reason: str, *, check_mode: bool
+) -> dict[str, Any]:
     """old: the previous file, if it must be archived for this reason."""
     files: dict[str, bytes] = {}
     result: dict[str, Any] = {}
@@ -109,15 +111,15 @@ def _replace(dest: str, content: bytes, old: StoredKubeconfig | None, reason: st
         files[result["archived"]] = old.content
     if private_content(dest) != content:
         files[dest] = content
-    written = _write(files, effects=effects)
+    written = _write(files, check_mode=check_mode)
     warnings = [*result.get("warnings", ()), *written.pop("warnings", ())]
     return {**result, **written, **({"warnings": warnings} if warnings else {})}
 
 
-def _write(files: Mapping[str, bytes], *, effects: bool) -> dict[str, Any]:
+def _write(files: Mapping[str, bytes], *, check_mode: bool) -> dict[str, Any]:
     """On a file system without modes, such as a Windows drive in WSL, rewriting the same content changes nothing."""
-    result: dict[str, Any] = {"changed": bool(files) and not effects}
-    for path, content in files.items() if effects else ():
+    result: dict[str, Any] = {"changed": bool(files) and check_mode}
+    for path, content in () if check_mode else files.items():
         is_same = Path(path).is_file() and Path(path).read_bytes() == content
         write_private(path, content)
         is_private = private_content(path) is not None
@@ -146,16 +148,16 @@ class ActionModule(PasteableAction):
         # Validation would expand `src` on the controller, so the raw arguments are used.
         validated = plain(self.validate_argument_spec(SPEC)[1])
         arguments = plain(self._task.args)
-        dest, effects = os.path.expanduser(arguments["dest"]), not self._task.check_mode
+        dest, check_mode = os.path.expanduser(arguments["dest"]), self._task.check_mode
         try:
             if validated["contexts_only"]:
                 stopping = validated["stopping"]
                 ignored, outcome = (
                     False,
-                    update_contexts(dest, *_servers(validated), stopping=stopping, effects=effects),
+                    update_contexts(dest, *_servers(validated), stopping=stopping, check_mode=check_mode),
                 )
             else:
-                ignored = ignore_in_git(dest, effects=effects)
+                ignored = ignore_in_git(dest, check_mode=check_mode)
                 outcome = self._copy(arguments.get("src", "/etc/kubernetes/admin.conf"), dest, validated, task_vars)
         except OSError as exc:
             step = NextStep(SetVariable("kube_kubeconfig"), " to a path that you can write")
@@ -169,16 +171,18 @@ class ActionModule(PasteableAction):
     def _copy(
         self, src: str, dest: str, options: Mapping[str, Any], task_vars: dict[str, Any] | None
     ) -> dict[str, Any]:
-        (servers, endpoints), effects = _servers(options), not self._task.check_mode
+        (servers, endpoints), check_mode = _servers(options), self._task.check_mode
         admin = None
         if is_proven(dest, options["ca_pem"] or "", endpoints):
-            outcome = update_contexts(dest, servers, endpoints, effects=effects)
+            outcome = update_contexts(dest, servers, endpoints, check_mode=check_mode)
         else:
             admin = self._read(src, task_vars)
             outcome = {"changed": False}
             if dest != run_kubeconfig.path():
-                outcome = store(dest, admin, servers, endpoints, new_endpoint=options["new_endpoint"], effects=effects)
-        if effects:
+                outcome = store(
+                    dest, admin, servers, endpoints, new_endpoint=options["new_endpoint"], check_mode=check_mode
+                )
+        if not check_mode:
             run_kubeconfig.follow(dest, admin)
         return outcome
 

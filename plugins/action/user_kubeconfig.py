@@ -86,7 +86,7 @@ def read_file(path: str, admin: str) -> str:
 
 def write_file(path: str, old: str, new: str, say: Say) -> None:
     try:
-        ignore_in_git(path, effects=True)
+        ignore_in_git(path, check_mode=False)
         if has_comments(old.encode()):
             archived = archive_path(path, old.encode())
             write_private(archived, old.encode())

@@ -60,7 +60,7 @@ def _controller(world: World) -> Iterator[None]:
         credentials: Any = None
         return StoredKubeconfig(credentials, json.loads(world.kubeconfig), b"")
 
-    def write(_dest: str, content: bytes, *, effects: bool) -> str:
+    def write(_dest: str, content: bytes, *, check_mode: bool) -> str:
         _save(world, yaml.load(content, yaml.CSafeLoader))
         return ""
 
@@ -77,7 +77,7 @@ def fail_over(run: Run) -> None:
     """The start of every playbook."""
     if run.world.kubeconfig and run.layout.local_proxy_url:
         with _controller(run.world):
-            kubeconfig_failover.fail_over(PATH, _servers(run), effects=True)
+            kubeconfig_failover.fail_over(PATH, _servers(run), check_mode=False)
 
 
 def update_contexts(run: Run, stopping: Collection[str] = ()) -> None:
@@ -85,7 +85,7 @@ def update_contexts(run: Run, stopping: Collection[str] = ()) -> None:
     if run.world.kubeconfig and run.layout.local_proxy_url:
         with _controller(run.world):
             kubeconfig_failover.update_contexts(
-                PATH, _servers(run), run.layout.api_urls, stopping=stopping, effects=True
+                PATH, _servers(run), run.layout.api_urls, stopping=stopping, check_mode=False
             )
 
 

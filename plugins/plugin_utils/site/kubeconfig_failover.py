@@ -78,7 +78,7 @@ def health_check(config: KubeConfig, servers: ClientServers, reachable: Collecti
 
 
 def update_contexts(
-    dest: str, servers: ClientServers, endpoints: Collection[str], *, stopping: Collection[str] = (), effects: bool
+    dest: str, servers: ClientServers, endpoints: Collection[str], *, stopping: Collection[str] = (), check_mode: bool
 ) -> dict[str, Any]:
     """Make the contexts follow the control planes. stopping: those whose API server is about to stop.
 
@@ -91,10 +91,10 @@ def update_contexts(
     if not stored.points_to(servers.urls) and all(map(health.is_down, endpoints)):
         return {"changed": False}
     stopped = client_servers.urls_of(stored.tree, servers, stopping)
-    return _apply(dest, stored, servers, health.without(stopped), stopped, effects=effects)
+    return _apply(dest, stored, servers, health.without(stopped), stopped, check_mode=check_mode)
 
 
-def fail_over(dest: str, servers: ClientServers, *, effects: bool) -> dict[str, Any]:
+def fail_over(dest: str, servers: ClientServers, *, check_mode: bool) -> dict[str, Any]:
     """As update_contexts, but only if the file's server is down while another one is ready.
 
     Playbooks start with this, when the inventory may describe control planes or an endpoint that do not exist yet.
@@ -106,7 +106,7 @@ def fail_over(dest: str, servers: ClientServers, *, effects: bool) -> dict[str, 
     health = health_check(stored.current, servers, {current_server(stored.tree), usual, *servers.urls})
     if not health.is_down(current_server(stored.tree)) or all(map(health.is_down, servers.control_planes.values())):
         return {"changed": False}
-    return _apply(dest, stored, servers, health, (), effects=effects)
+    return _apply(dest, stored, servers, health, (), check_mode=check_mode)
 
 
 def _read(dest: str, servers: ClientServers) -> StoredKubeconfig | None:
@@ -127,16 +127,16 @@ def _apply(
     health: Health,
     stopped: Collection[str],
     *,
-    effects: bool,
+    check_mode: bool,
 ) -> dict[str, Any]:
     tree = stored.tree if has_comments(stored.content) else client_servers.for_clients(stored.tree, servers, health)
-    if tree != stored.tree and (obstacle := _write(dest, content_of(stored, tree), effects=effects)):
+    if tree != stored.tree and (obstacle := _write(dest, content_of(stored, tree), check_mode=check_mode)):
         return {"changed": False, "warnings": [f"The contexts in {dest} were not updated, because {obstacle}"]}
     if dest == run_kubeconfig.path():
         return {"changed": False}
     return {
         "changed": tree != stored.tree,
-        "notice": move_notice(dest, stored.tree, tree, servers, stopped, effects=effects),
+        "notice": move_notice(dest, stored.tree, tree, servers, stopped, check_mode=check_mode),
         "warnings": _still_down(dest, tree, servers, health, stopped),
     }
 
@@ -149,11 +149,11 @@ def announce(messages: RunContext, outcome: dict[str, Any]) -> None:
         messages.warning(text)
 
 
-def _write(dest: str, content: bytes, *, effects: bool) -> str:
+def _write(dest: str, content: bytes, *, check_mode: bool) -> str:
     """Returns why the file cannot be written, or "". That must not stop a repair."""
     obstacle = write_obstacle(os.path.dirname(os.path.realpath(dest)))
     try:
-        if effects and not obstacle:
+        if not check_mode and not obstacle:
             write_private(dest, content)
     except OSError as exc:
         return f"writing it failed ({exc.strerror})"
@@ -179,13 +179,13 @@ def _state(tree: Tree, servers: ClientServers, stopped: Collection[str]) -> str:
 
 
 def move_notice(
-    dest: str, before: Tree, after: Tree, servers: ClientServers, stopped: Collection[str] = (), *, effects: bool
+    dest: str, before: Tree, after: Tree, servers: ClientServers, stopped: Collection[str] = (), *, check_mode: bool
 ) -> str:
     """One line if kubectl gets another server, or ""."""
     if current_server(before) == current_server(after):
         return ""
     old, new = _label(before, servers), _label(after, servers)
-    text = f"kubeconfig: {shown_path(dest)} {'now uses' if effects else 'would use'} {new}"
+    text = f"kubeconfig: {shown_path(dest)} {'would use' if check_mode else 'now uses'} {new}"
     if current_server(after) != servers.endpoint or before["current-context"] != after["current-context"]:
         text += f", because {old} {_state(before, servers, stopped)}"
     if before["current-context"] != after["current-context"]:

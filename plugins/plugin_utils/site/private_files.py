@@ -29,7 +29,7 @@ def write_private(path: str, content: bytes) -> None:
         raise
 
 
-def ignore_in_git(dest: str, *, effects: bool) -> bool:
+def ignore_in_git(dest: str, *, check_mode: bool) -> bool:
     """Add a .gitignore to the default directory, wherever the inventory is. Returns whether it was missing."""
     directory = Path(dest).parent
     marker = directory / ".gitignore"
@@ -37,6 +37,6 @@ def ignore_in_git(dest: str, *, effects: bool) -> bool:
         return False
     if directory.exists() and not os.access(directory, os.W_OK):
         return False
-    if effects:
+    if not check_mode:
         write_private(str(marker), b"# Credentials. Created by quorum.kubeadm.\n*\n")
     return True

@@ -227,8 +227,8 @@ class Step(PlanAction, TimeoutsAction):
         if undetected:
             without_version = []
         elif options["user_kubeconfig"]:
-            servers, effects = ClientServers(**layout["client_servers"]), not self._task.check_mode
-            announce(self.messages, fail_over(options["user_kubeconfig"], servers, effects=effects))
+            servers, check_mode = ClientServers(**layout["client_servers"]), self._task.check_mode
+            announce(self.messages, fail_over(options["user_kubeconfig"], servers, check_mode=check_mode))
         if without_version and not version and options["kubeconfig"]:
             version = self._served_version(options["kubeconfig"], layout["control_plane_urls"])
         addresses = templated_hosts(groups, hostvars, undetected)

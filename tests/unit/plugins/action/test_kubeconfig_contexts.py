@@ -49,14 +49,14 @@ class Controller:
         self.path, self.down, self.unready = path, set[str](), set[str]()
 
     def store(self, admin: bytes, given: ClientServers, **options: Any) -> dict[str, Any]:
-        return kubeconfig.store(str(self.path), admin, given, api_urls(given), effects=True, **options)
+        return kubeconfig.store(str(self.path), admin, given, api_urls(given), check_mode=False, **options)
 
-    def start(self, given: ClientServers, *, effects: bool = True) -> dict[str, Any]:
-        return kubeconfig_failover.fail_over(str(self.path), given, effects=effects)
+    def start(self, given: ClientServers, *, check_mode: bool = False) -> dict[str, Any]:
+        return kubeconfig_failover.fail_over(str(self.path), given, check_mode=check_mode)
 
     def stop(self, name: str, given: ClientServers) -> dict[str, Any]:
         return kubeconfig_failover.update_contexts(
-            str(self.path), given, api_urls(given), stopping=[name], effects=True
+            str(self.path), given, api_urls(given), stopping=[name], check_mode=False
         )
 
     def edit(self, kind: str, name: str, **fields: str) -> None:
@@ -70,9 +70,11 @@ class Controller:
             del cluster["cluster"]["extensions"]
         self.path.write_text(yaml.safe_dump(tree))
 
-    def update(self, given: ClientServers, *, effects: bool = True) -> bool:
+    def update(self, given: ClientServers, *, check_mode: bool = False) -> bool:
         return bool(
-            kubeconfig_failover.update_contexts(str(self.path), given, api_urls(given), effects=effects)["changed"]
+            kubeconfig_failover.update_contexts(str(self.path), given, api_urls(given), check_mode=check_mode)[
+                "changed"
+            ]
         )
 
     def use(self, context: str) -> None:
@@ -132,7 +134,11 @@ def test_a_chosen_context_is_left_only_for_a_healthy_one(controller: Controller)
     controller.down = {url(1), url(2), url(3)}
     assert not controller.update(servers())
     controller.down = {url(1), url(3)}
-    assert [controller.update(servers(), effects=effects) for effects in (False, True, True)] == [True, True, False]
+    assert [controller.update(servers(), check_mode=check_mode) for check_mode in (True, False, False)] == [
+        True,
+        True,
+        False,
+    ]
     assert controller.server == url(2)
 
 
@@ -189,7 +195,7 @@ def test_a_playbook_leaves_a_dead_control_plane_and_says_so(controller: Controll
         controller.as_of_0_5_0()
     assert controller.start(servers()) == {"changed": False}
     controller.down = {url(1), url(2)}
-    assert controller.start(servers(), effects=False)["notice"].endswith("would use cp3, because cp1 is not ready")
+    assert controller.start(servers(), check_mode=True)["notice"].endswith("would use cp3, because cp1 is not ready")
     assert controller.server == url(1)
     result = controller.start(servers())
     assert result["notice"] == f"kubeconfig: {controller.path} now uses cp3, because cp1 is not ready"

@@ -51,15 +51,15 @@ def test_a_foreign_file_is_refused_by_preflight_and_by_the_write(dest: Path, con
     (finding,) = check_destination(str(dest), PROD, [VIP])
     assert (finding.level, "kube_kubeconfig" in finding.next_step) == ("fatal", True)
     with pytest.raises(RefusedError, match="will not be overwritten"):
-        store(str(dest), admin_conf(PROD), effects=True)
+        store(str(dest), admin_conf(PROD), check_mode=False)
     assert dest.read_bytes() == content
 
 
 def test_a_renewal_replaces_the_certificate_once(dest: Path) -> None:
     assert check_destination(str(dest), PROD, [VIP]) == []
-    store(str(dest), admin_conf(PROD), effects=True)
+    store(str(dest), admin_conf(PROD), check_mode=False)
     renewed = admin_conf(PROD)
-    assert [store(str(dest), renewed, effects=effects)["changed"] for effects in (False, True, True)] == [
+    assert [store(str(dest), renewed, check_mode=check_mode)["changed"] for check_mode in (True, False, False)] == [
         True,
         True,
         False,
@@ -71,7 +71,7 @@ def test_a_renewal_keeps_the_contexts_that_the_user_has_added(dest: Path) -> Non
     write_private(str(dest), with_other_context(admin_conf(PROD)))
     before, renewed = yaml.safe_load(dest.read_text()), admin_conf(PROD)
     assert check_destination(str(dest), PROD, [VIP]) == []
-    assert [store(str(dest), renewed, effects=True)["changed"] for _run in range(2)] == [True, False]
+    assert [store(str(dest), renewed, check_mode=False)["changed"] for _run in range(2)] == [True, False]
     after = yaml.safe_load(dest.read_text())
     assert (after["contexts"], after["clusters"]) == (before["contexts"], before["clusters"])
     assert after["users"][1] == before["users"][1]
@@ -82,7 +82,7 @@ def test_another_users_credentials_are_kept_with_a_warning(dest: Path) -> None:
     personal = admin_conf(PROD, user="jo")
     write_private(str(dest), personal)
     assert [finding.level for finding in check_destination(str(dest), PROD, [VIP])] == ["warning"]
-    assert "was not updated" in store(str(dest), admin_conf(PROD), effects=True)["warnings"][0]
+    assert "was not updated" in store(str(dest), admin_conf(PROD), check_mode=False)["warnings"][0]
     assert dest.read_bytes() == personal
 
 
@@ -90,7 +90,7 @@ def test_the_file_of_a_rebuilt_cluster_is_archived(dest: Path) -> None:
     old, new = admin_conf(STAGE), admin_conf(PROD)
     write_private(str(dest), old)
     assert check_destination(str(dest), "", [VIP]) == []
-    archived = Path(store(str(dest), new, effects=True)["archived"])
+    archived = Path(store(str(dest), new, check_mode=False)["archived"])
     assert (archived.read_bytes(), archived.stat().st_mode & 0o777, dest.read_bytes()) == (old, 0o600, new)
 
 
@@ -98,7 +98,7 @@ def test_a_symbolic_link_is_followed(dest: Path, tmp_path: Path) -> None:
     write_private(str(dest), admin_conf(PROD))
     link, renewed = tmp_path / "link", admin_conf(PROD)
     link.symlink_to(dest)
-    store(str(link), renewed, effects=True)
+    store(str(link), renewed, check_mode=False)
     assert (link.is_symlink(), dest.read_bytes()) == (True, renewed)
 
 
@@ -110,10 +110,14 @@ def test_preflight_refuses_a_path_that_cannot_be_written(tmp_path: Path) -> None
 
 def test_the_directory_ignores_itself_in_any_repository(dest: Path, tmp_path: Path) -> None:
     subprocess.run(["git", "init", "-q", str(tmp_path)], check=True)
-    assert [ignore_in_git(str(dest), effects=effects) for effects in (False, True, True)] == [True, True, False]
-    store(str(dest), admin_conf(PROD), effects=True)
+    assert [ignore_in_git(str(dest), check_mode=check_mode) for check_mode in (True, False, False)] == [
+        True,
+        True,
+        False,
+    ]
+    store(str(dest), admin_conf(PROD), check_mode=False)
     assert subprocess.check_output(["git", "status", "--porcelain"], cwd=tmp_path) == b""
-    assert not ignore_in_git(str(tmp_path / "admin.conf"), effects=True), "the user's directory is left alone"
+    assert not ignore_in_git(str(tmp_path / "admin.conf"), check_mode=False), "the user's directory is left alone"
 
 
 @pytest.mark.parametrize(

@@ -23,7 +23,7 @@ def test_a_kubeconfig_that_stays_readable_is_reported_but_changes_only_once(
 
     monkeypatch.setattr(kubeconfig, "write_private", write_without_modes)
     admin = admin_conf(key_and_certificate()[1], "192.0.2.20")
-    results = [kubeconfig.store(str(tmp_path / "config"), admin, effects=True) for _run in range(2)]
+    results = [kubeconfig.store(str(tmp_path / "config"), admin, check_mode=False) for _run in range(2)]
     assert [result["changed"] for result in results] == [True, False]
     assert all("ignores the mode 0600" in result["warnings"][0] for result in results)
 
