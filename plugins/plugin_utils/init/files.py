@@ -68,19 +68,19 @@ def write_inventory(directory: str, files: Mapping[str, str]) -> None:
         raise _unwritable(directory, exc) from exc
 
 
-def edit_hosts_file(path: str, edit: Callable[[str], str], *, effects: bool) -> None:
+def edit_hosts_file(path: str, edit: Callable[[str], str], *, check_mode: bool) -> None:
     """The file keeps its mode and its line endings, and a link to it stays a link."""
     real = Path(path).resolve()
     try:
         edited = edit(real.read_bytes().decode("utf-8", "surrogateescape"))
-        if effects:
+        if not check_mode:
             write_file(str(real), edited, stat.S_IMODE(real.stat().st_mode))
     except OSError as exc:
         step = "Add the machines above yourself"
         raise InputError("The inventory cannot be edited", where=path, found=str(exc.strerror), next_step=step) from exc
 
 
-def provide_configuration(in_effect: str, *, is_recommended: bool, effects: bool) -> list[str]:
+def provide_configuration(in_effect: str, *, is_recommended: bool, check_mode: bool) -> list[str]:
     """Write ansible.cfg into the current directory if no such file is in effect. Returns what to tell the user."""
     path = Path.cwd() / "ansible.cfg"
     compare = f"The recommended settings are in {RECOMMENDED}."
@@ -89,11 +89,11 @@ def provide_configuration(in_effect: str, *, is_recommended: bool, effects: bool
     lines = []
     if not os.path.lexists(path):
         try:
-            if effects:
+            if not check_mode:
                 write_file(str(path), RECOMMENDED.read_text(encoding="utf-8"), None)
         except OSError as exc:
             return [f"{path} cannot be written: {exc.strerror}. {compare}"]
-        lines.append(f"{'Wrote' if effects else 'Would write'} ansible.cfg. Run the playbooks from this directory.")
+        lines.append(f"{'Would write' if check_mode else 'Wrote'} ansible.cfg. Run the playbooks from this directory.")
     if path.parent.stat().st_mode & stat.S_IWOTH:
         export = f"export ANSIBLE_CONFIG={shlex.quote(str(path))}"
         lines.append(f"Ansible ignores ansible.cfg in a directory that everyone can write to. Run: {export}")

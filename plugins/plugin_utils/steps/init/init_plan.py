@@ -194,7 +194,7 @@ class Step(PlanAction):
         task_vars: Mapping[str, Any],
     ) -> dict[str, Any]:
         """add_nodes runs the preflight checks, because they need the facts of the cluster."""
-        groups, hostvars, effects = task_vars["groups"], task_vars["hostvars"], not self._task.check_mode
+        groups, hostvars, check_mode = task_vars["groups"], task_vars["hostvars"], self._task.check_mode
         owners = {address_of(host, hostvars[host]): str(host) for host in every_machine(groups)}
         node_ips = [given_address(host, hostvars[host]) for host in groups[PLANES]]
         cert_sans = as_names(hostvars[groups[PLANES][0]].get(CERT_SANS))
@@ -218,13 +218,13 @@ class Step(PlanAction):
         path = str(hostvars[groups[PLANES][0]]["inventory_file"])
         members = {group: proposal.members(group) for group in proposal.groups}
         files.edit_hosts_file(
-            path, lambda content: extension.extend_hosts(content, path, hosts, members), effects=effects
+            path, lambda content: extension.extend_hosts(content, path, hosts, members), check_mode=check_mode
         )
         if proposal.findings:
             show_findings(self.messages, proposal.findings, len(machines))
         command = next_command(Playbook("add_nodes", nodes=list(hosts)), machines, context.CLIARGS)
         closing = f"Added to {path}. To join the cluster, run:\n  {command}"
-        self.messages.display(closing if effects else f"Without --check, init would add this to {path}.")
+        self.messages.display(f"Without --check, init would add this to {path}." if check_mode else closing)
         return {"changed": True}
 
     def _refuse(self, findings: Sequence[Finding], hosts: int) -> dict[str, Any]:
@@ -244,12 +244,12 @@ class Step(PlanAction):
         )
 
     def _write(self, directory: str, content: Mapping[str, str], configuration: str) -> list[str]:
-        effects = not self._task.check_mode
-        if effects:
+        check_mode = self._task.check_mode
+        if not check_mode:
             files.write_inventory(directory, content)
         paths = " and ".join(os.path.join(directory, name) for name in content if not name.startswith("."))
         is_recommended = str(constants.config.get_config_value("DEFAULT_STDOUT_CALLBACK")) == "quorum.kubeadm.progress"
         return [
-            f"Wrote {paths}." if effects else f"Without --check, init would write {paths}.",
-            *files.provide_configuration(configuration, is_recommended=is_recommended, effects=effects),
+            f"Without --check, init would write {paths}." if check_mode else f"Wrote {paths}.",
+            *files.provide_configuration(configuration, is_recommended=is_recommended, check_mode=check_mode),
         ]

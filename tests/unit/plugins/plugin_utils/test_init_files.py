@@ -55,11 +55,11 @@ def test_a_failed_write_leaves_nothing(tmp_path: Path, monkeypatch: pytest.Monke
 
 def test_ansible_cfg_is_written_only_if_none_is_in_effect(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    assert files.provide_configuration("/checkout/ansible.cfg", is_recommended=True, effects=True) == []
-    assert "left as it is" in files.provide_configuration("/etc/ansible.cfg", is_recommended=False, effects=True)[0]
-    assert "Would write" in files.provide_configuration("", is_recommended=False, effects=False)[0]
+    assert files.provide_configuration("/checkout/ansible.cfg", is_recommended=True, check_mode=False) == []
+    assert "left as it is" in files.provide_configuration("/etc/ansible.cfg", is_recommended=False, check_mode=False)[0]
+    assert "Would write" in files.provide_configuration("", is_recommended=False, check_mode=True)[0]
     assert tree(tmp_path) == {}
-    files.provide_configuration("", is_recommended=False, effects=True)
+    files.provide_configuration("", is_recommended=False, check_mode=False)
     assert tree(tmp_path) == {"ansible.cfg": files.RECOMMENDED.read_text()}
 
 
@@ -67,7 +67,7 @@ def test_an_ansible_cfg_that_ansible_ignores_is_kept(tmp_path: Path, monkeypatch
     monkeypatch.chdir(tmp_path)
     tmp_path.chmod(0o777)
     (tmp_path / "ansible.cfg").write_text("mine")
-    (note,) = files.provide_configuration("", is_recommended=False, effects=True)
+    (note,) = files.provide_configuration("", is_recommended=False, check_mode=False)
     assert note.endswith(f"export ANSIBLE_CONFIG={tmp_path}/ansible.cfg")
     assert tree(tmp_path) == {"ansible.cfg": "mine"}
 
