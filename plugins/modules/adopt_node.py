@@ -130,7 +130,7 @@ def main() -> None:
     try:
         # A step of a killed run may still be running.
         with operation(LOCK_SECONDS):
-            steps = reach(params["state"], effects=not module.check_mode)
+            steps = reach(params["state"], check_mode=module.check_mode)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(changed=bool(steps), steps=steps)

@@ -173,7 +173,7 @@ def build(machines: list[Machine], ca: Authority, kind: str, *, is_stacked: bool
 
 def convert(machine: Machine, ca: Authority, *, is_stacked: bool, **more: str) -> None:
     """The steps of adopt.yml. The test issues the certificates and writes the role's files itself."""
-    EtcdSteps(machine, []).reach("etcd_prepared", effects=True)
+    EtcdSteps(machine, []).reach("etcd_prepared", check_mode=False)
     assert machine.read_text(etcd_files.CA_KEY) == ca.pair.key_pem
     for stem in ("server", "peer", "healthcheck-client"):
         if not machine.exists(f"{PKI}/{stem}.crt"):
@@ -185,12 +185,12 @@ def convert(machine: Machine, ca: Authority, *, is_stacked: bool, **more: str) -
     manifest = as_manifest(etcd_files.parse_settings([], [f"{name}={value}" for name, value in variables.items()]))
     steps = EtcdSteps(machine, [], machine.name, machine.url, lambda: manifest if is_stacked else "")
     if not is_stacked:
-        steps.reach("etcd_switching", effects=True)
+        steps.reach("etcd_switching", check_mode=False)
         with machine.lock:
             machine.write(ENVIRONMENT, environment.env_file(variables))
             machine.write(ETCD_UNIT, f"EnvironmentFile={ENVIRONMENT}")
-    steps.reach("etcd_converted", effects=True)
-    assert steps.reach("etcd_converted", effects=False) == []
+    steps.reach("etcd_converted", check_mode=False)
+    assert steps.reach("etcd_converted", check_mode=True) == []
 
 
 def start(machines: list[Machine], ca: Authority, kind: str, *, is_stacked: bool) -> list[EtcdApi]:
@@ -248,9 +248,9 @@ def test_members_keep_their_identity_and_data_through_an_interrupted_conversion_
     steps = EtcdSteps(machines[0], [], url=machines[0].url)
     machines[0].kill_before = "daemon-reload"
     with pytest.raises(KilledError):
-        steps.reach("etcd_reverted", effects=True)
+        steps.reach("etcd_reverted", check_mode=False)
     for state in ("etcd_reverted", "etcd_absent"):
-        steps.reach(state, effects=True)
+        steps.reach(state, check_mode=False)
     assert sorted(names_by_id(apis).values()) == ["etcd0", "host2", "host3"]
     assert files(machines[0]) == original
 

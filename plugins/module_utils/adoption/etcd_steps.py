@@ -29,9 +29,9 @@ class EtcdSteps:
     # Returns the member's static pod manifest, or "" on a dedicated machine.
     manifest: Callable[[], str] = str
 
-    def reach(self, state: str, *, effects: bool) -> list[str]:
+    def reach(self, state: str, *, check_mode: bool) -> list[str]:
         steps = self._plan(state)
-        for step in steps.values() if effects else ():
+        for step in () if check_mode else steps.values():
             step()
         return list(steps)
 

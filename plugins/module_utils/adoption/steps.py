@@ -36,9 +36,9 @@ class NodeSteps:
     # The local proxy, as HOST:PORT.
     server: str = ""
 
-    def reach(self, state: str, *, effects: bool) -> list[str]:
+    def reach(self, state: str, *, check_mode: bool) -> list[str]:
         steps = self._plan(state, record.read_state(self.host))
-        for step in steps.values() if effects else ():
+        for step in () if check_mode else steps.values():
             step()
         return list(steps)
 

@@ -49,7 +49,7 @@ def plane(tmp_path: Path) -> KubesprayNode:
 
 def reach(node: KubesprayNode, *states: str) -> None:
     for state in states:
-        node.steps.reach(state, effects=True)
+        node.steps.reach(state, check_mode=False)
 
 
 def files(node: KubesprayNode) -> dict[str, Any]:

@@ -52,29 +52,29 @@ def node(tmp_path: Path) -> Any:
 
 def test_each_state_follows_the_last_and_is_reached_once(node: Any) -> None:
     before = files(node.host)
-    assert node.reach("started", effects=False)
+    assert node.reach("started", check_mode=True)
     assert files(node.host) == before
     for target, state in (("started", "started"), ("taken", "taken"), ("finished", "adopted")):
-        assert node.reach(target, effects=True)
+        assert node.reach(target, check_mode=False)
         assert record.read_state(node.host) == state
-    assert node.reach("taken", effects=True) == node.reach("finished", effects=True) == []
+    assert node.reach("taken", check_mode=False) == node.reach("finished", check_mode=False) == []
 
 
 def test_containerd_keeps_its_version_and_its_package_is_held(node: Any) -> None:
-    node.reach("started", effects=True)
+    node.reach("started", check_mode=False)
     assert "containerd" in kept_runtime(node.host, FileCache(node.host, BUNDLE_STATE), {"containerd": "2.4.2"})
     assert "apt-mark hold containerd.io" in node.host.commands()
 
 
 def test_a_rollback_restores_the_originals_even_after_a_resumed_run(node: Any) -> None:
     host, before = node.host, files(node.host)
-    node.reach("started", effects=True)
+    node.reach("started", check_mode=False)
     for path in (UNIT, CONFIG, SOURCE, "/opt/cni/bin/bridge", "/opt/cni/bin/tap", "/usr/bin/etcdutl"):
         host.write(path, "# Kept by quorum.kubeadm.\n")
     node.connect().objects[f"{CONFIG_MAPS}/kubeadm-config"] = {"data": {"ClusterConfiguration": "new"}}
     node.connect().objects[f"{CONFIG_MAPS}/quorum-kubeadm-core-addons"] = {"data": {"kube-proxy": "{}"}}
     for target in ("started", "taken", "finished", "reverting", "stored", "restored", "restored", "absent"):
-        node.reach(target, effects=True)
+        node.reach(target, check_mode=False)
     assert files(host) == before
     assert node.connect().objects == STORED
     assert record.read_state(host) == "foreign"
@@ -82,11 +82,11 @@ def test_a_rollback_restores_the_originals_even_after_a_resumed_run(node: Any) -
 
 
 def test_a_rollback_without_all_copies_changes_nothing(node: Any) -> None:
-    node.reach("started", effects=True)
+    node.reach("started", check_mode=False)
     Path(node.host.real(record.COPIES + CONFIG)).unlink()
     before = files(node.host)
     with pytest.raises(RefusedError, match=CONFIG):
-        node.reach("restored", effects=True)
+        node.reach("restored", check_mode=False)
     assert files(node.host) == before
 
 
@@ -95,11 +95,11 @@ POLICY, API_MANIFEST = "/etc/kubernetes/audit/policy.yaml", "/etc/kubernetes/man
 
 def roll_back_after(node: Any, written: dict[str, str]) -> None:
     for target in ("started", "taken", "finished"):
-        node.reach(target, effects=True)
+        node.reach(target, check_mode=False)
     for path, text in written.items():
         node.host.write(path, text)
     for target in ("reverting", "restored", "absent"):
-        node.reach(target, effects=True)
+        node.reach(target, check_mode=False)
 
 
 def test_a_rollback_stops_and_removes_the_eviction_guard(node: Any) -> None:

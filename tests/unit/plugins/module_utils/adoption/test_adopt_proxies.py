@@ -43,7 +43,7 @@ def request(nodes: Nodes) -> plan.AdoptionRequest:
 
 def reach(node: KubesprayNode, *states: str) -> None:
     for state in states:
-        replace(node.steps, server=LOCAL).reach(state, effects=True)
+        replace(node.steps, server=LOCAL).reach(state, check_mode=False)
 
 
 def use_haproxy_pod(worker: KubesprayNode) -> None:

@@ -86,7 +86,7 @@ class GuideWorker:
 
     def reach(self, *states: str) -> None:
         for state in states:
-            self.steps.reach(state, effects=True)
+            self.steps.reach(state, check_mode=False)
 
 
 @pytest.fixture
