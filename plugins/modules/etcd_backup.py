@@ -136,15 +136,15 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.file_cache imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 
 
-def make_backup(io: BackupIo, path: str, effects: bool) -> dict[str, Any]:
-    if not effects and not io.host.exists(path):
+def make_backup(io: BackupIo, path: str, *, check_mode: bool) -> dict[str, Any]:
+    if check_mode and not io.host.exists(path):
         return {
             "changed": True,
             "needed_bytes": 0,
             "steps": ["take a backup once backups are configured on this host"],
         }
     config = read_config(io.host, path)
-    if not effects:
+    if check_mode:
         return {"changed": True, **backup_run.plan_backup(io, config)}
     status = backup_run.run(io, config, forced=True)
     problems = backup_run.problems(status)
@@ -171,12 +171,12 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
-    params, io, effects = module.params, BackupIo(Host()), not module.check_mode
+    params, io, check_mode = module.params, BackupIo(Host()), module.check_mode
     try:
         if params["state"] == "created":
-            result = make_backup(io, params["config"], effects)
+            result = make_backup(io, params["config"], check_mode=check_mode)
         else:
-            result = states.STATES[params["state"]](io, params, effects)
+            result = states.STATES[params["state"]](io, params, check_mode=check_mode)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     if params["state"] == "purged" and result["misplaced"]:

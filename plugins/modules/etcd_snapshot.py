@@ -226,14 +226,14 @@ def no_etcd(*_args: str) -> NoReturn:
     raise AssertionError("verifying a file must not contact etcd")
 
 
-def run(params: dict[str, Any], effects: bool) -> dict[str, Any]:
+def run(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     store = SnapshotStore(work_directory(params))
     tools = SnapshotTools(Host(), check_path(params["etcdctl"]), check_path(params["etcdutl"]), params["wait_seconds"])
     start = etcd_starter(tools.host, params) if params["verify"] == "drill" else None
     if params["state"] == "verified":
-        return verify_file(SnapshotIo(store, tools, no_etcd, no_etcd, start=start), params, effects=effects)
+        return verify_file(SnapshotIo(store, tools, no_etcd, no_etcd, start=start), params, check_mode=check_mode)
     io = SnapshotIo(store, tools, connector(params), choose_saver(tools, store, params), start=start)
-    return save(io, params, effects=effects)
+    return save(io, params, check_mode=check_mode)
 
 
 def main() -> None:
@@ -241,10 +241,10 @@ def main() -> None:
     params = module.params
     try:
         if module.check_mode:
-            result = run(params, effects=False)
+            result = run(params, check_mode=True)
         else:
             with operation(params["wait_seconds"]):
-                result = run(params, effects=True)
+                result = run(params, check_mode=False)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(**result)

@@ -45,8 +45,8 @@ class BackupSet:
     hashes: Mapping[str, str]  # file name to SHA-256
 
 
-def take_snapshot(config: BackupConfig, host: Host, *, effects: bool = True) -> dict[str, Any]:
-    """Take a snapshot as the etcd_snapshot module does. Without `effects`, only report what it would need."""
+def take_snapshot(config: BackupConfig, host: Host, *, check_mode: bool = False) -> dict[str, Any]:
+    """Take a snapshot as the etcd_snapshot module does. In check mode, only report what it would need."""
     params = config.snapshot_params()
     store = SnapshotStore(config.directory)
     tools = SnapshotTools(host, config.etcdctl, config.etcdutl, params["wait_seconds"])
@@ -54,7 +54,7 @@ def take_snapshot(config: BackupConfig, host: Host, *, effects: bool = True) -> 
     return save(
         SnapshotIo(store, tools, connector(params), choose_saver(tools, store, params), start=start),
         params,
-        effects=effects,
+        check_mode=check_mode,
     )
 
 

@@ -51,7 +51,7 @@ def misplaced_archives(host: Host, config: BackupConfig) -> list[str]:
     return [] if config.kind == PKI else _archives(host, RECEIVED)
 
 
-def purge(host: Host, config: BackupConfig, held: Collection[str], *, effects: bool) -> tuple[list[str], list[str]]:
+def purge(host: Host, config: BackupConfig, held: Collection[str], *, check_mode: bool) -> tuple[list[str], list[str]]:
     """Delete archives that also exist, identically, on a control plane. Return the deleted and the kept paths."""
     if config.kind == PKI:
         return [], []
@@ -59,7 +59,7 @@ def purge(host: Host, config: BackupConfig, held: Collection[str], *, effects: b
     needed = {*kept, *map(_manifest_of, kept)}
     paths = [f"{RECEIVED}/{name}" for name in host.names(RECEIVED) if _is_pki_file(name.removeprefix(PART))]
     deleted = [path for path in paths if path not in needed]
-    for path in deleted if effects else ():
+    for path in () if check_mode else deleted:
         try:
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(host.real(path))

@@ -175,7 +175,7 @@ def plan_backup(io: BackupIo, config: BackupConfig) -> dict[str, Any]:
     coordinator = BackupCoordinator(connect_etcd(config), config)
     peers = recipients(io.host, coordinator, config, io.clock())
     snapshot: dict[str, Any]
-    snapshot = take_snapshot(config, io.host, effects=False) if config.snapshot else {"steps": [], "needed_bytes": 0}
+    snapshot = take_snapshot(config, io.host, check_mode=True) if config.snapshot else {"steps": [], "needed_bytes": 0}
     archive = [f"archive {', '.join(config.pki)}{' and encrypt it' if config.recipient else ''}"] if config.pki else []
     steps = [
         *snapshot["steps"],

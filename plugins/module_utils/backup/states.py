@@ -42,42 +42,42 @@ def _parse_identity(raw: Mapping[str, Any]) -> BackupPeer:
     return peer
 
 
-def registered(io: BackupIo, params: Mapping[str, Any], effects: bool) -> dict[str, Any]:
-    if not effects and not io.host.exists(params["config"]):
+def registered(io: BackupIo, params: Mapping[str, Any], *, check_mode: bool) -> dict[str, Any]:
+    if check_mode and not io.host.exists(params["config"]):
         return {"changed": False, "hosts": [], "identity": None, "archives": [], "misplaced": []}
     config = read_config(io.host, params["config"])
     # Refreshing the registration time in etcd is not reported as a change.
-    changed = effects and bool(config.address) and peers.start_pairing(io.host)
+    changed = not check_mode and bool(config.address) and peers.start_pairing(io.host)
     return {
         "changed": changed,
-        "hosts": register_host(io, config) if effects else [],
-        "identity": _identity(io.host, config) if effects else None,
+        "hosts": [] if check_mode else register_host(io, config),
+        "identity": None if check_mode else _identity(io.host, config),
         "archives": misplaced.held_archives(io.host, config),
         "misplaced": misplaced.misplaced_archives(io.host, config),
     }
 
 
-def paired(io: BackupIo, params: Mapping[str, Any], effects: bool) -> dict[str, Any]:
+def paired(io: BackupIo, params: Mapping[str, Any], *, check_mode: bool) -> dict[str, Any]:
     others = [_parse_identity(raw) for raw in params["peers"]]
-    if not effects or not io.host.exists(params["config"]):
+    if check_mode or not io.host.exists(params["config"]):
         return {"changed": False, "identity": None}
     config = read_config(io.host, params["config"])
     changed = bool(config.address) and peers.pair(io.host, config, others, params["hosts"])
     return {"changed": changed, "identity": _identity(io.host, config)}
 
 
-def unpaired(io: BackupIo, params: Mapping[str, Any], effects: bool) -> dict[str, Any]:
+def unpaired(io: BackupIo, params: Mapping[str, Any], *, check_mode: bool) -> dict[str, Any]:
     names = params["hosts"]
-    if not effects or not io.host.exists(params["config"]):
+    if check_mode or not io.host.exists(params["config"]):
         return {"changed": any(peer.name in names for peer in peers.read_paired(io.host))}
     changed = peers.unpair(io.host, names)
     unregister_hosts(read_config(io.host, params["config"]), names)
     return {"changed": changed}
 
 
-def purged(io: BackupIo, params: Mapping[str, Any], effects: bool) -> dict[str, Any]:
+def purged(io: BackupIo, params: Mapping[str, Any], *, check_mode: bool) -> dict[str, Any]:
     config = read_config(io.host, params["config"])
-    deleted, kept = misplaced.purge(io.host, config, params["archives"], effects=effects)
+    deleted, kept = misplaced.purge(io.host, config, params["archives"], check_mode=check_mode)
     return {"changed": bool(deleted), "misplaced": kept}
 
 
@@ -100,7 +100,7 @@ def _newest_stored(host: Host, config: BackupConfig, since: float) -> dict[str, 
     return asdict(max(backups, key=lambda backup: backup.at)) if backups else None
 
 
-def queried(io: BackupIo, params: Mapping[str, Any], _effects: bool) -> dict[str, Any]:
+def queried(io: BackupIo, params: Mapping[str, Any], *, check_mode: bool) -> dict[str, Any]:  # noqa: ARG001 - as in STATES
     config = read_config(io.host, params["config"])
     exposed = (backup_encryption.configured(io.host.read_text(params["config"])) or {}).get("unencrypted", {})
     text = io.host.read_text(status_path(config))

@@ -240,14 +240,14 @@ def plan_result(io: SnapshotIo, plan: SnapshotPlan, done: TakenSnapshot | None) 
     }
 
 
-def save(io: SnapshotIo, params: Mapping[str, Any], *, effects: bool) -> dict[str, Any]:
-    """Take a snapshot. Without `effects`, only return its path and the space it needs."""
+def save(io: SnapshotIo, params: Mapping[str, Any], *, check_mode: bool) -> dict[str, Any]:
+    """Take a snapshot. In check mode, only return its path and the space it needs."""
     plan = plan_save(io, params)
-    return plan_result(io, plan, take_snapshot(io, plan, params["wait_seconds"]) if effects else None)
+    return plan_result(io, plan, None if check_mode else take_snapshot(io, plan, params["wait_seconds"]))
 
 
-def verify_file(io: SnapshotIo, params: Mapping[str, Any], *, effects: bool) -> dict[str, Any]:
-    """Verify a snapshot file. Without `effects`, the test restore is skipped."""
+def verify_file(io: SnapshotIo, params: Mapping[str, Any], *, check_mode: bool) -> dict[str, Any]:
+    """Verify a snapshot file. In check mode, the test restore is skipped."""
     path, verify = params["path"], params["verify"]
     io.tools.require(verify)
     contents = read_complete_snapshot(io, path, path)
@@ -258,7 +258,7 @@ def verify_file(io: SnapshotIo, params: Mapping[str, Any], *, effects: bool) -> 
         steps += restore_steps(verify)
         need = required_space(contents.size, verify, can_save=False)
         require_space(io.store.free(), need, params["minimum_free_bytes"], io.store.directory)
-        if effects:
+        if not check_mode:
             with io.store.work_directory() as work:
                 served = restore_once(io, path, status, work, verify).served
     return {

@@ -43,9 +43,9 @@ class Machine:
         self.host.write(f"{peers.KEY}.pub", f"ssh-ed25519 OWN{self.name} quorum-kubeadm\n")
         return ok()
 
-    def call(self, state: str, *, effects: bool = True, **options: Any) -> dict[str, Any]:
+    def call(self, state: str, *, check_mode: bool = False, **options: Any) -> dict[str, Any]:
         params = {"config": CONFIG_PATH, "peers": [], "hosts": [], "archives": [], **options}
-        return states.STATES[state](self.io, params, effects)
+        return states.STATES[state](self.io, params, check_mode=check_mode)
 
     def recipients(self) -> list[tuple[str, tuple[str, ...]]]:
         """Return the hosts that the next timer run would send copies to."""
@@ -144,7 +144,7 @@ def test_misplaced_archives_are_deleted_except_the_only_copy(tmp_path: Path, oth
     held = cp2.call("registered")["archives"]
     assert hashlib.sha256(NEW.encode()).hexdigest() in held
     before = tree(tmp_path)
-    planned = e1.call("purged", archives=held, effects=False)
+    planned = e1.call("purged", archives=held, check_mode=True)
     assert not cp2.call("purged", archives=held)["changed"]
     assert tree(tmp_path) == before
     only = f"{misplaced.RECEIVED}/{OLD}.pki.tar.gz"

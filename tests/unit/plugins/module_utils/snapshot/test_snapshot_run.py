@@ -77,7 +77,7 @@ class SnapshotHost:
         self.kill()
         return ok()
 
-    def run(self, effects: bool = True, state: str = "saved", **more: Any) -> dict[str, Any]:
+    def run(self, *, check_mode: bool = False, state: str = "saved", **more: Any) -> dict[str, Any]:
         params = {
             "endpoints": [DEAD, LIVE], "path": "", "cluster": "", "verify": "restore", "keep": 0, "ca": "/a",
             "cert": "/b", "key": "/c", "minimum_free_bytes": 0, "wait_seconds": 60.0, **more,
@@ -85,7 +85,7 @@ class SnapshotHost:
         store, tools = SnapshotStore(str(self.directory)), SnapshotTools(self.host, CTL, UTL, 60)
         save = subject.choose_saver(tools, store, params)
         io = subject.SnapshotIo(store, tools, lambda url: EtcdApi(url, self.transport), save, lambda: NOW)
-        return (subject.save if state == "saved" else subject.verify_file)(io, params, effects=effects)
+        return (subject.save if state == "saved" else subject.verify_file)(io, params, check_mode=check_mode)
 
     def left(self) -> list[str]:
         return sorted(os.listdir(self.directory)) if self.directory.exists() else []
@@ -97,7 +97,7 @@ def world(tmp_path: Path) -> SnapshotHost:
 
 
 def test_the_name_has_the_cluster_and_the_revision_that_the_snapshot_has(world: SnapshotHost) -> None:
-    predicted = world.run(effects=False)
+    predicted = world.run(check_mode=True)
     assert (os.path.basename(predicted["path"]), world.left()) == ("etcd-ff-r40-20261118T110640Z.db", [])
     world.revision = 43
     done = world.run()
@@ -171,7 +171,7 @@ def test_the_next_run_deletes_the_files_of_a_killed_one(world: SnapshotHost) -> 
     os.rename(world.directory / "aside", world.directory / leftover)
     assert sorted(os.listdir(world.directory / leftover)) == ["db", "restored"]
     world.kill = lambda: None
-    predicted = world.run(effects=False)
+    predicted = world.run(check_mode=True)
     assert world.left() == [leftover]
     done = world.run()
     assert predicted["steps"] == done["steps"]
@@ -198,7 +198,7 @@ def test_without_etcdutl_the_error_says_how_to_install_it(world: SnapshotHost) -
 def test_an_existing_file_is_verified_but_not_restored_in_check_mode(world: SnapshotHost) -> None:
     path = world.run()["path"]
     world.host.calls.clear()
-    predicted = world.run(effects=False, state="verified", path=path)
+    predicted = world.run(check_mode=True, state="verified", path=path)
     assert not any("restore" in argv for argv in world.host.calls)
     done = world.run(state="verified", path=path)
     assert any("restore" in argv for argv in world.host.calls)
