@@ -256,15 +256,15 @@ SPEC: dict[str, Any] = {
 }
 
 
-def run(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
+def run(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     if params["snapshot"]:
         check_path(params["snapshot"])
     io = restore_io(params)
     if params["state"] == "examined":
         return examine_host(io, params)
     if params["state"] == "prepared":
-        return prepare(io, params, effects=effects)
-    return activate(io, params["token"], effects=effects)
+        return prepare(io, params, check_mode=check_mode)
+    return activate(io, params["token"], check_mode=check_mode)
 
 
 def main() -> None:
@@ -272,10 +272,10 @@ def main() -> None:
     params = module.params
     try:
         if module.check_mode or params["state"] == "examined":
-            result = run(params, effects=False)
+            result = run(params, check_mode=True)
             (module.fail_json if result.get("failed") else module.exit_json)(**result)
         with operation(params["wait_seconds"]):
-            result = run(params, effects=True)
+            result = run(params, check_mode=False)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(**result)

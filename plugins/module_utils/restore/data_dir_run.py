@@ -156,7 +156,7 @@ def _restore_snapshot(io: RestoreIo, source: SnapshotStatus, path: str, member: 
         )
 
 
-def prepare(io: RestoreIo, params: Mapping[str, Any], *, effects: bool) -> dict[str, Any]:
+def prepare(io: RestoreIo, params: Mapping[str, Any], *, check_mode: bool) -> dict[str, Any]:
     """Build the restored data next to the old data."""
     members = params["initial_members"] or {params["name"]: params["peer_url"]}
     member, from_log = RestoredMember(params["name"], members, params["token"]), not params["snapshot"]
@@ -180,11 +180,11 @@ def prepare(io: RestoreIo, params: Mapping[str, Any], *, effects: bool) -> dict[
     require_space(io.snapshots.store.free(), _needed_bytes(io, snapshot), params["minimum_free_bytes"], io.data.path)
     origin = snapshot.path if snapshot else io.data.member_dir
     steps = prepare_steps(status, origin, member, from_log=snapshot is None)
-    if effects:
+    if not check_mode:
         # A snapshot can be restored next to a running member, since its data is not used.
         with nullcontext() if snapshot else io.data.locked():
             _prepare(io, status, snapshot, member, source)
-    return _result(io.data.read_status(whole_log=from_log) if effects else status, snapshot, steps)
+    return _result(status if check_mode else io.data.read_status(whole_log=from_log), snapshot, steps)
 
 
 def _prepare(
@@ -214,7 +214,7 @@ def _prepare(
     io.data.mark_complete(record.text())
 
 
-def activate(io: RestoreIo, token: str, *, effects: bool) -> dict[str, Any]:
+def activate(io: RestoreIo, token: str, *, check_mode: bool) -> dict[str, Any]:
     """Archive the old data and put the restored data in its place.
 
     With the token of the restored cluster, data that etcd already runs on is recognised as done.
@@ -225,10 +225,10 @@ def activate(io: RestoreIo, token: str, *, effects: bool) -> dict[str, Any]:
     require_stopped(status, io.data.path)
     archive = io.data.archive_name(io.clock())
     steps = activate_steps(status, archive)
-    if effects and steps:
+    if not check_mode and steps:
         with io.data.locked():
             io.data.activate(archive)
-    after = io.data.read_status(always_read_log=False, whole_log=False) if effects else status
+    after = status if check_mode else io.data.read_status(always_read_log=False, whole_log=False)
     return _result(after, None, steps)
 
 

@@ -131,7 +131,7 @@ def with_manifests(
     return replace(plan, refusals=(*plan.refusals, *refusals), confirmed=plan.confirmed and not refusals)
 
 
-def format_plan(plan: RecoverPlan | RestorePlan, playbook: str, options: Mapping[str, Any], *, effects: bool) -> str:
+def format_plan(plan: RecoverPlan | RestorePlan, playbook: str, options: Mapping[str, Any], *, check_mode: bool) -> str:
     """Format the plan for the terminal, with the command that confirms it. Empty options are left out."""
     given = {**options, "confirm": plan.confirmation}
     command = Playbook(playbook, **{name: value for name, value in given.items() if value})
@@ -139,7 +139,7 @@ def format_plan(plan: RecoverPlan | RestorePlan, playbook: str, options: Mapping
     if plan.refusals:
         lines += ["REFUSED", *(f"  {line}" for line in plan.refusals)]
     if plan.steps:
-        title = "WILL BE DONE NOW" if plan.confirmed and effects else "WOULD BE DONE"
+        title = "WILL BE DONE NOW" if plan.confirmed and not check_mode else "WOULD BE DONE"
         lines += [title, *(f"  {line}" for line in plan.steps)]
     if plan.confirmation and not plan.refusals and not plan.confirmed:
         lines += ["NOTHING WAS CHANGED. To carry out these steps, confirm what will be lost:", f"  {command}"]
@@ -152,7 +152,7 @@ class InPlacePlanAction(StepAction):
     OPTIONS: ClassVar[Mapping[str, Any]] = {}
     REFUSED: ClassVar[str] = ""
 
-    def plan(self, options: Mapping[str, Any], hostvars: Mapping[str, Any], *, effects: bool) -> tuple[Any, str]:
+    def plan(self, options: Mapping[str, Any], hostvars: Mapping[str, Any], *, check_mode: bool) -> tuple[Any, str]:
         """Return the `plan` result and the text to print."""
         raise NotImplementedError
 
@@ -161,15 +161,15 @@ class InPlacePlanAction(StepAction):
         _validated, options = self.validate_argument_spec({**SHARED_OPTIONS, **self.OPTIONS})
         options = plain(options)
         options["lost"] = tuple(as_names(options["lost"]))
-        effects = not self._task.check_mode
+        check_mode = self._task.check_mode
         try:
-            plan, text = self.plan(options, (task_vars or {})["hostvars"], effects=effects)
+            plan, text = self.plan(options, (task_vars or {})["hostvars"], check_mode=check_mode)
         except KubeadmError as exc:
             return {**result, "changed": False, "failed": True, **exc.result()}
         color = constants.COLOR_ERROR if plan["refusals"] else constants.COLOR_OK
         self.messages.display(text, color=color)
         # Without groups, the plays that change something have no hosts in check mode.
-        groups = plan["groups"] if effects else {}
+        groups = {} if check_mode else plan["groups"]
         result.update(changed=False, plan=plain({**plan, "groups": groups, "group_members": group_members(groups)}))
         result["members"] = members_of(groups)
         if plan["refusals"]:

@@ -71,10 +71,10 @@ def etcd_hosts(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> list[
     return [etcd_host(name, hostvars[name], options, missing) for name in sorted(options["hosts"])]
 
 
-def plan_text(plan: RecoverPlan, request: RecoverRequest, *, effects: bool = True, **extra: object) -> str:
+def plan_text(plan: RecoverPlan, request: RecoverRequest, *, check_mode: bool = False, **extra: object) -> str:
     """Format the plan, including the complete command that confirms it."""
     options = {"survivor": plan.survivor, "snapshot": request.snapshot, "lost_nodes": request.lost, **extra}
-    return format_plan(plan, "recover_quorum", options, effects=effects)
+    return format_plan(plan, "recover_quorum", options, check_mode=check_mode)
 
 
 class Step(InPlacePlanAction):
@@ -86,7 +86,7 @@ class Step(InPlacePlanAction):
     }
     REFUSED = "etcd cannot be recovered now; nothing was changed"
 
-    def plan(self, options: Mapping[str, Any], hostvars: Mapping[str, Any], *, effects: bool) -> tuple[Any, str]:
+    def plan(self, options: Mapping[str, Any], hostvars: Mapping[str, Any], *, check_mode: bool) -> tuple[Any, str]:
         inventory = inventory_hosts(options)
         lost = lost_to_prove(options, hostvars, inventory.etcd)
         request = RecoverRequest(options["survivor"], options["snapshot"], lost, options["acknowledge"])
@@ -113,4 +113,6 @@ class Step(InPlacePlanAction):
             "added_keys": keys.as_dict(),
             "next": play_groups.after_recovery(plan, inventory, options["lost"], reachable) + keys.next_steps(),
         }
-        return result, plan_text(plan, request, effects=effects, lost_nodes=options["lost"], **extra_options(options))
+        return result, plan_text(
+            plan, request, check_mode=check_mode, lost_nodes=options["lost"], **extra_options(options)
+        )

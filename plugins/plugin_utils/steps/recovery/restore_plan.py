@@ -68,7 +68,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.plan_action
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.restore.snapshot_file import examine_controller
 
 
-def plan_text(plan: RestorePlan, request: RestoreRequest, *, effects: bool = True, **extra: object) -> str:
+def plan_text(plan: RestorePlan, request: RestoreRequest, *, check_mode: bool = False, **extra: object) -> str:
     """Format the plan, including the complete command that confirms it."""
     options = {
         "snapshot": request.snapshot,
@@ -76,7 +76,7 @@ def plan_text(plan: RestorePlan, request: RestoreRequest, *, effects: bool = Tru
         "lost_nodes": request.lost,
         **extra,
     }
-    return format_plan(plan, "restore_etcd", options, effects=effects)
+    return format_plan(plan, "restore_etcd", options, check_mode=check_mode)
 
 
 class Step(InPlacePlanAction):
@@ -90,7 +90,7 @@ class Step(InPlacePlanAction):
     }
     REFUSED = "etcd cannot be restored now; nothing was changed"
 
-    def plan(self, options: Mapping[str, Any], hostvars: Mapping[str, Any], *, effects: bool) -> tuple[Any, str]:
+    def plan(self, options: Mapping[str, Any], hostvars: Mapping[str, Any], *, check_mode: bool) -> tuple[Any, str]:
         inventory, lost = inventory_hosts(options), tuple(options["lost"])
         checked = lost_to_prove(options, hostvars, (*inventory.etcd, *inventory.control_planes))
         request = RestoreRequest(
@@ -115,4 +115,4 @@ class Step(InPlacePlanAction):
             "added_keys": keys.as_dict(),
             "next": play_groups.after_restore(plan, inventory, lost) + keys.next_steps(),
         }
-        return result, plan_text(plan, request, effects=effects, lost_nodes=lost, **extra_options(options))
+        return result, plan_text(plan, request, check_mode=check_mode, lost_nodes=lost, **extra_options(options))

@@ -62,7 +62,7 @@ def test_complete_command_is_printed() -> None:
     done = RecoverRequest(lost=("cp2", "cp3"), confirmation=plan.confirmation)
     works = plan_recovery(etcd_hosts(GIVEN, hostvars), done, NOW)
     assert "WILL BE DONE NOW" in plan_text(works, done)
-    assert "WOULD BE DONE" in plan_text(works, done, effects=False)
+    assert "WOULD BE DONE" in plan_text(works, done, check_mode=True)
 
 
 def test_refusal_is_printed_without_a_command() -> None:

@@ -55,7 +55,7 @@ def planned(path: Path | str, cp1: Mapping[str, Any] | None = None, **changed: A
         "snapshot": str(path),
         "copy_path": "/copy/snapshot.db",
     }
-    return Step.plan(Step.__new__(Step), options | changed, hostvars, effects=True)
+    return Step.plan(Step.__new__(Step), options | changed, hostvars, check_mode=False)
 
 
 def test_the_preview_describes_the_file_and_changes_nothing(snapshot: Path) -> None:

@@ -73,7 +73,7 @@ def test_complete_command_is_printed_unless_refused() -> None:
     done = RestoreRequest(PATH, snapshot_host="cp1", lost=("cp3",), confirmation=confirmation)
     works = plan_restore(restore_hosts(GIVEN, hostvars), done, NOW, "fresh")
     assert "WILL BE DONE NOW" in plan_text(works, done)
-    assert "WOULD BE DONE" in plan_text(works, done, effects=False)
+    assert "WOULD BE DONE" in plan_text(works, done, check_mode=True)
     refused = plan_restore(restore_hosts(GIVEN, HOSTVARS), RestoreRequest(PATH), NOW, "fresh")
     assert "REFUSED" in plan_text(refused, RestoreRequest(PATH))
     assert "confirm=" not in plan_text(refused, RestoreRequest(PATH))

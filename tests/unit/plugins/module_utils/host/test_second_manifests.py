@@ -196,7 +196,7 @@ def test_a_restore_is_refused_before_it_stops_anything(step: Any) -> None:
     for name in ("cp1", "cp2"):
         hostvars[name]["__recover_etcd"] = {"failed": True}
         hostvars[name]["__recover_data"]["etcd"] = {**restores.DATA, "data": False, "runs": False}
-    plan, text = step.plan(MagicMock(), options, hostvars, effects=True)
+    plan, text = step.plan(MagicMock(), options, hostvars, check_mode=False)
     assert f"cp2: {COPY['path']} is a second manifest" in text
     assert plan["refusals"]
 
