@@ -113,13 +113,13 @@ SPEC: dict[str, Any] = {
 }
 
 
-def run(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
+def run(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     members = {str(name): str(url) for name, url in params["initial_members"].items()}
     request = BootstrapRequest(params["name"], members, params["token"])
     unit, file = unit_name(params["unit"]), check_path(params["initial_file"])
     service = NewClusterService(Host(), unit, file, check_path(params["data_dir"]))
     runner = BootstrapRunner(service, connector(params), request, params["endpoints"], params["others"])
-    plan, healthy = runner.run(params["wait_seconds"], effects=effects)
+    plan, healthy = runner.run(params["wait_seconds"], check_mode=check_mode)
     return result(plan, healthy, unit, file)
 
 
@@ -128,9 +128,9 @@ def main() -> None:
     params = module.params
     try:
         if module.check_mode:
-            module.exit_json(**run(params, effects=False))
+            module.exit_json(**run(params, check_mode=True))
         with operation(max(params["wait_seconds"], 10)):
-            outcome = run(params, effects=True)
+            outcome = run(params, check_mode=False)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(**outcome)

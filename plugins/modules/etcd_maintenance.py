@@ -189,7 +189,7 @@ def parse_request(params: dict[str, Any]) -> MaintenanceRequest:
     )
 
 
-def run(params: dict[str, Any], effects: bool) -> dict[str, Any]:
+def run(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     request = parse_request(params)
     read, change = connector(params), connector(dict(params, timeout=max(params["timeout"], CHANGE_SECONDS)))
 
@@ -209,7 +209,7 @@ def run(params: dict[str, Any], effects: bool) -> dict[str, Any]:
 
     sample = sample_for_plan(runner, request, observe_with_hashes, is_compacted)
     plan = plan_maintenance(sample, request, is_compacted)
-    return plan_result(plan, run_plan(plan, runner, observe_with_hashes) if effects and plan.steps else None)
+    return plan_result(plan, run_plan(plan, runner, observe_with_hashes) if not check_mode and plan.steps else None)
 
 
 def main() -> None:
@@ -217,10 +217,10 @@ def main() -> None:
     params = module.params
     try:
         if module.check_mode:
-            result = run(params, effects=False)
+            result = run(params, check_mode=True)
         else:
             with operation(params["wait_seconds"]):
-                result = run(params, effects=True)
+                result = run(params, check_mode=False)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(**result)

@@ -192,10 +192,10 @@ def main() -> None:
     try:
         request = parse_request(params)
         if module.check_mode:
-            result = run(create_runner(params), request, effects=False)
+            result = run(create_runner(params), request, check_mode=True)
         else:
             with operation(params["wait_seconds"]):
-                result = run(create_runner(params), request, effects=True)
+                result = run(create_runner(params), request, check_mode=False)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(**result.result())

@@ -98,14 +98,14 @@ def world(params: dict[str, Any], unit: Any = None, host: str = "here") -> Membe
 
 
 def change(
-    cluster: EtcdCluster, state: str, unit: Process | None = None, effects: bool = True, **args: Any
+    cluster: EtcdCluster, state: str, unit: Process | None = None, *, check_mode: bool = False, **args: Any
 ) -> dict[str, Any]:
     """Run the logic of etcd_member in this process."""
     name = str(args.get("name", ""))
     params = parameters(endpoints=cluster.others(name), state=state, **cluster.files(), **args)
     if name in cluster.members and state != "absent":
         params["peer_urls"] = [cluster.members[name].peer_url]
-    return run(world(params, unit), parse_request(params), effects).result()
+    return run(world(params, unit), parse_request(params), check_mode=check_mode).result()
 
 
 class Never:
@@ -118,4 +118,4 @@ class Never:
 
 if __name__ == "__main__":
     given = parameters(**json.loads(sys.stdin.readline()))
-    run(world(given, Never(), given.get("host", "elsewhere")), parse_request(given), effects=True)
+    run(world(given, Never(), given.get("host", "elsewhere")), parse_request(given), check_mode=False)

@@ -158,7 +158,7 @@ def test_a_new_leader_renews_no_lease(make: Make) -> None:
     api = cluster.api("e1")
     entry = JoinEntry("join", lease=changes.grant_lease(api, 60))
     runner = SimpleNamespace(clock=time.monotonic, call_any_member=lambda call: call(api))
-    watch = OrphanWatch(cast(MembershipRunner, runner), (), effects=False)
+    watch = OrphanWatch(cast(MembershipRunner, runner), (), check_mode=True)
     time.sleep(3)
     assert not watch.is_renewed(entry)
     before = changes.lease_seconds(api, entry.lease)

@@ -76,12 +76,12 @@ class NewCluster:
     def connect(self, url: str) -> EtcdApi:
         return EtcdApi(url, self.transport, 1)
 
-    def bootstrap(self, name: str, seconds: float = 60, *, effects: bool = True) -> tuple[BootstrapPlan, bool]:
+    def bootstrap(self, name: str, seconds: float = 60, *, check_mode: bool = False) -> tuple[BootstrapPlan, bool]:
         others = [self.cluster.members[one].url for one in NAMES if one != name]
         own = [self.cluster.members[name].url]
         want = BootstrapRequest(name, self.members, "integration")
         first = BootstrapRunner(Process(self.cluster, name), self.connect, want, own, others)
-        return first.run(seconds, effects=effects)
+        return first.run(seconds, check_mode=check_mode)
 
     def first_start_pending(self) -> list[str]:
         return [name for name in NAMES if Process(self.cluster, name).file.exists()]
@@ -96,7 +96,7 @@ def world(tmp_path: Path) -> Iterator[NewCluster]:
 
 
 def test_all_at_once_then_nothing_is_left_to_do(world: NewCluster) -> None:
-    predicted = [world.bootstrap(name, effects=False)[0] for name in NAMES]
+    predicted = [world.bootstrap(name, check_mode=True)[0] for name in NAMES]
     done = list(world.pool.map(world.bootstrap, NAMES))
     assert [plan for plan, _healthy in done] == predicted
     assert all(healthy for _plan, healthy in done)

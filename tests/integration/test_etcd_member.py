@@ -46,7 +46,7 @@ def predictable(result: dict[str, Any]) -> dict[str, Any]:
 def same(cluster: EtcdCluster, state: str, unit: Process | None = None, **args: Any) -> dict[str, Any]:
     """Run in check mode, which must change nothing, then for real, which must do what check mode predicted."""
     before = listed(cluster)
-    predicted = change(cluster, state, unit, effects=False, **args)
+    predicted = change(cluster, state, unit, check_mode=True, **args)
     assert listed(cluster) == before
     done = change(cluster, state, unit, **args)
     assert predictable(done) == predictable(predicted)

@@ -75,12 +75,12 @@ class BootstrapRunner:
         except (ApiError, UnreachableError) as exc:
             return exc.found or exc.what
 
-    def run(self, wait_seconds: float, *, effects: bool) -> tuple[BootstrapPlan, bool]:
+    def run(self, wait_seconds: float, *, check_mode: bool) -> tuple[BootstrapPlan, bool]:
         """Return the completed steps and whether the member is healthy. A wait of 0 starts it without waiting."""
         plan = plan_bootstrap(self.request, self.read_facts())
         if plan.waits and wait_seconds <= 0:
             plan = BootstrapPlan(plan.writes, plan.starts)
-        if not effects:
+        if check_mode:
             return plan, not plan.waits and not plan.starts
         if plan.writes:
             self.host.write(self.request.text())

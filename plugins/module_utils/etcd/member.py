@@ -97,9 +97,9 @@ def parse_timeouts(params: Mapping[str, Any]) -> MembershipTimeouts:
     return MembershipTimeouts(params["wait_seconds"], params["sample_seconds"], params["orphan_seconds"])
 
 
-def run(runner: MembershipRunner, request: MemberRequest, effects: bool) -> MembershipResult:
+def run(runner: MembershipRunner, request: MemberRequest, *, check_mode: bool) -> MembershipResult:
     if request.state == "orphans_removed":
-        return remove_orphans(runner, request.joining, effects)
+        return remove_orphans(runner, request.joining, check_mode=check_mode)
     if request.state == "absent":
         return remove_member(
             runner,
@@ -107,9 +107,11 @@ def run(runner: MembershipRunner, request: MemberRequest, effects: bool) -> Memb
             member_id=request.member_id,
             peer_urls=request.peer_urls,
             confirmed=request.confirmed,
-            effects=effects,
+            check_mode=check_mode,
         )
-    return join(runner, JoinRequest(request.name, request.peer_urls, vote=request.state == "promoted"), effects)
+    return join(
+        runner, JoinRequest(request.name, request.peer_urls, vote=request.state == "promoted"), check_mode=check_mode
+    )
 
 
 def _expect(valid: bool, option: str, found: str, expected: str) -> None:

@@ -26,7 +26,7 @@ from .quorum import LAG_LIMIT, Cluster, Member
 REMOVE_SECONDS = 15.0
 
 
-def join(runner: MembershipRunner, request: JoinRequest, effects: bool) -> MembershipResult:
+def join(runner: MembershipRunner, request: JoinRequest, *, check_mode: bool) -> MembershipResult:
     """Run the remaining steps to make the host a member."""
     service = runner.service
     if service is not None:
@@ -34,7 +34,7 @@ def join(runner: MembershipRunner, request: JoinRequest, effects: bool) -> Membe
             request, starts=True, has_data=service.has_data(), first_start_pending=service.first_start_pending()
         )
     plan = runner.plan(request)
-    if not effects or not plan.steps:
+    if check_mode or not plan.steps:
         return plan_result(plan)
     lock = JoinLock(
         runner.call_any_member, request.peer_urls, JoinEntry(JOIN, request.name, runner.host), runner.timeouts.orphan

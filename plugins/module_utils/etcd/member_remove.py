@@ -26,7 +26,7 @@ def remove_member(
     member_id: str = "",
     peer_urls: Sequence[str] = (),
     confirmed: bool = False,
-    effects: bool = True,
+    check_mode: bool = False,
 ) -> MembershipResult:
     """Make sure that there is no such member."""
     sample = runner.sample()
@@ -38,7 +38,7 @@ def remove_member(
     plan = plan_from_sample(sample, request)
     if not plan.allowed:
         raise refused_error(plan)
-    if not effects or member is None:
+    if check_mode or member is None:
         return plan_result(plan)
     deadline = runner.clock() + runner.timeouts.wait
     for step in plan.steps:

@@ -28,12 +28,12 @@ from .quorum import Cluster, Member
 MAX_PAUSE = 2.0
 
 
-def remove_orphans(runner: MembershipRunner, joining: Collection[str], effects: bool) -> MembershipResult:
+def remove_orphans(runner: MembershipRunner, joining: Collection[str], *, check_mode: bool) -> MembershipResult:
     """Remove the orphans. The result's warnings explain why other members are kept."""
     sample = runner.sample()
     if not sample.linearizable or not orphan_candidates(sample.cluster):
-        return _apply(runner, {}, joining, effects)
-    watch = OrphanWatch(runner, joining, effects)
+        return _apply(runner, {}, joining, check_mode=check_mode)
+    watch = OrphanWatch(runner, joining, check_mode=check_mode)
     statuses = watch.assess()
     deadline = runner.clock() + runner.timeouts.wait + 2 * runner.timeouts.orphan
     pause = max(POLL_SECONDS, min(MAX_PAUSE, runner.timeouts.orphan / 20))
@@ -46,11 +46,11 @@ def remove_orphans(runner: MembershipRunner, joining: Collection[str], effects: 
     if any(v.orphan for v in statuses.values()):
         runner.stable_sample()
         statuses = watch.assess()
-    return _apply(runner, statuses, joining, effects)
+    return _apply(runner, statuses, joining, check_mode=check_mode)
 
 
 def _apply(
-    runner: MembershipRunner, statuses: Mapping[str, OrphanStatus], joining: Collection[str], effects: bool
+    runner: MembershipRunner, statuses: Mapping[str, OrphanStatus], joining: Collection[str], *, check_mode: bool
 ) -> MembershipResult:
     orphans = tuple(member for member, status in statuses.items() if status.orphan)
     plan = plan_from_sample(runner.last_sample, CleanupRequest(orphans))
@@ -61,7 +61,7 @@ def _apply(
         for member, v in statuses.items()
         if not v.orphan
     ]
-    if not effects:
+    if check_mode:
         return plan_result(plan, None, *kept)
     done, have = [], plan.current
     for step in plan.steps:
@@ -112,7 +112,7 @@ class OrphanWatch:
 
     runner: MembershipRunner
     joining: Collection[str]
-    effects: bool
+    check_mode: bool
     since: dict[int, float] = field(default_factory=dict)  # when each lease was first seen
     left: dict[int, int] = field(default_factory=dict)  # last remaining TTL of each lease
     term: dict[int, int] = field(default_factory=dict)  # raft term in which each lease was seen
@@ -136,7 +136,7 @@ class OrphanWatch:
         status = assess_member(cluster, member, evidence, self.joining)
         if status.watch and not evidence.lock:
             # Check mode must not write a lock, so it predicts that no join will claim the member.
-            return self._start_watching(member, evidence) if self.effects else OrphanStatus(status.reason)
+            return OrphanStatus(status.reason) if self.check_mode else self._start_watching(member, evidence)
         return status
 
     def _start_watching(self, member: Member, evidence: JoinEvidence) -> OrphanStatus:

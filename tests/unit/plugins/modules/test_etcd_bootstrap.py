@@ -85,30 +85,30 @@ class Gateway:
 
 def test_all_steps_of_a_first_start() -> None:
     machine = Machine()
-    plan, healthy = machine.first_start().run(60, effects=True)
+    plan, healthy = machine.first_start().run(60, check_mode=False)
     assert (machine.done, machine.text, healthy) == (["write", "start", "finished"], None, True)
     assert plan.steps("etcd.service", "/f") == [
         "write /f",
         "start etcd.service",
         "remove /f, since the member is healthy",
     ]
-    again, healthy = machine.first_start().run(60, effects=True)
+    again, healthy = machine.first_start().run(60, check_mode=False)
     assert (again.steps("etcd.service", "/f"), healthy) == ([], True)
 
 
 def test_check_mode_predicts_the_same_steps_and_changes_nothing() -> None:
     machine = Machine()
-    predicted, _healthy = machine.first_start().run(60, effects=False)
+    predicted, _healthy = machine.first_start().run(60, check_mode=True)
     assert machine.done == []
-    assert predicted == machine.first_start().run(60, effects=True)[0]
+    assert predicted == machine.first_start().run(60, check_mode=False)[0]
 
 
 def test_with_zero_seconds_it_only_starts() -> None:
     machine = Machine()
-    _plan, healthy = machine.first_start().run(0, effects=True)
+    _plan, healthy = machine.first_start().run(0, check_mode=False)
     assert (machine.done, healthy) == (["write", "start"], False)
     assert machine.text is not None, "it is not finished"
-    plan, healthy = machine.first_start().run(60, effects=True)
+    plan, healthy = machine.first_start().run(60, check_mode=False)
     assert (healthy, plan.writes) == (True, False)
     assert machine.read_initial_file() is None
 
@@ -123,15 +123,15 @@ def test_a_killed_run_is_completed_by_the_next(monkeypatch: pytest.MonkeyPatch, 
     with monkeypatch.context() as patch:
         patch.setattr(machine.clock if dies_in == "on_sleep" else machine, dies_in, die)
         with pytest.raises(KeyboardInterrupt):
-            machine.first_start().run(60, effects=True)
-    assert machine.first_start().run(60, effects=True)[1] is True
+            machine.first_start().run(60, check_mode=False)
+    assert machine.first_start().run(60, check_mode=False)[1] is True
     assert machine.text is None
 
 
 def test_the_initial_file_is_kept_after_a_timeout() -> None:
     machine = Machine(answers_after=10**6, settles_after=10**6)
     with pytest.raises(CommandError, match="a majority of the 2 members must be running") as caught:
-        machine.first_start().run(60, effects=True)
+        machine.first_start().run(60, check_mode=False)
     assert "its log" in caught.value.found
     assert machine.clock.time <= 61
     assert machine.text == WANT.text()
@@ -140,7 +140,7 @@ def test_the_initial_file_is_kept_after_a_timeout() -> None:
 def test_a_service_that_fails_is_not_waited_for() -> None:
     machine = Machine(answers_after=10**6, settles_after=10**6, dies="etcd.service is failed: bad certificate")
     with pytest.raises(CommandError, match="bad certificate"):
-        machine.first_start().run(60, effects=True)
+        machine.first_start().run(60, check_mode=False)
     assert machine.clock.time < 5
 
 

@@ -42,7 +42,7 @@ def killed(etcd: Fake, unit: FakeUnit, before: int) -> bool:
     """Return whether the join was killed before that call, or False if it finished earlier."""
     etcd.kill_before, etcd.count = before, 0
     try:
-        join(etcd.world(unit, orphan=8), WANT, True)
+        join(etcd.world(unit, orphan=8), WANT, check_mode=False)
     except Killed:
         return True
     finally:
@@ -62,14 +62,14 @@ def test_a_join_killed_at_any_moment_is_completed_by_the_next_call(swept_in_betw
             break
         ends.add(tuple(sorted((m["name"], m["learner"]) for m in etcd.members.values())))
         if swept_in_between:
-            swept = remove_orphans(etcd.world(host="another", orphan=8), (), True)
+            swept = remove_orphans(etcd.world(host="another", orphan=8), (), check_mode=False)
             own = etcd.by_number(4)
             assert own is None or own["name"], "an orphan was left"
             assert len(swept.steps) <= 1
             # A learner that another run removed cannot have left data on its host, because it never wrote any.
             assert not (swept.steps and unit.data)
-        predicted = join(etcd.world(unit), WANT, False)
-        done = join(etcd.world(unit), WANT, True)
+        predicted = join(etcd.world(unit), WANT, check_mode=True)
+        done = join(etcd.world(unit), WANT, check_mode=False)
         assert done.steps == predicted.steps
         if swept_in_between:
             etcd.keys.pop(RECORD, None)
@@ -90,7 +90,7 @@ def test_a_lost_response_is_not_a_failure(path: str) -> None:
 
     etcd.after[path] = lose
     unit = FakeUnit(etcd, 4)
-    done = join(etcd.world(unit), WANT, True)
+    done = join(etcd.world(unit), WANT, check_mode=False)
     assert len(done.steps) == 3
     assert etcd.voting() == {"e1", "e2", "e3", "e4"}
     assert len(etcd.members) == 4
@@ -110,18 +110,18 @@ def test_a_lost_response_is_not_a_failure(path: str) -> None:
 def test_transient_errors_are_retried(path: str, said: str) -> None:
     etcd = Fake(refuse={path: [said, said]})
     unit = FakeUnit(etcd, 4)
-    join(etcd.world(unit), WANT, True)
+    join(etcd.world(unit), WANT, check_mode=False)
     joined(etcd, unit)
 
 
 def test_a_learner_removed_in_the_same_second_is_added_again_one_second_later() -> None:
     etcd = Fake()
     with pytest.raises(KubeadmError, match="the disk is broken"):
-        join(etcd.world(FakeUnit(etcd, 4, broken="the disk is broken")), WANT, True)
+        join(etcd.world(FakeUnit(etcd, 4, broken="the disk is broken")), WANT, check_mode=False)
     assert etcd.by_number(4) is None
     began, unit = etcd.clock.time, FakeUnit(etcd, 4)
     assert (4, int(began)) in etcd.removed, "the two joins are within one second"
-    join(etcd.world(unit), WANT, True)
+    join(etcd.world(unit), WANT, check_mode=False)
     joined(etcd, unit)
     assert etcd.clock.time > began
 
@@ -130,7 +130,7 @@ def test_an_addition_with_a_lost_response_counts() -> None:
     """When the request is retried through another member, etcd compares the ID before the peer URLs."""
     etcd = Fake(refuse={"cluster/member/add": ["etcdserver: member ID already exist"]})
     unit = FakeUnit(etcd, 4)
-    join(etcd.world(unit), WANT, True)
+    join(etcd.world(unit), WANT, check_mode=False)
     joined(etcd, unit)
 
 
@@ -142,7 +142,7 @@ def test_a_member_that_is_not_found_is_not_added_again(path: str) -> None:
 def test_permanent_errors_are_reported() -> None:
     etcd = Fake(refuse={"cluster/member/add": ["etcdserver: too many learner members in cluster"]})
     with pytest.raises(KubeadmError) as caught:
-        join(etcd.world(FakeUnit(etcd, 4)), WANT, True)
+        join(etcd.world(FakeUnit(etcd, 4)), WANT, check_mode=False)
     assert "too many learner" in caught.value.found
     assert etcd.voting() == {"e1", "e2", "e3"}
     assert CLAIM not in etcd.keys
@@ -161,7 +161,7 @@ def test_a_learner_that_never_catches_up_is_removed_and_the_voters_stay(unit: di
     etcd = Fake(index=100_000)
     host = FakeUnit(etcd, 4, **unit)
     with pytest.raises(KubeadmError, match='"e4" did not join') as caught:
-        join(etcd.world(host), WANT, True)
+        join(etcd.world(host), WANT, check_mode=False)
     assert words in caught.value.found
     assert "the learner was removed and the voters were not affected (3 of 3 voters healthy)" in caught.value.found
     assert etcd.clock.time <= 60 + 16, "the wait is bounded"
@@ -170,7 +170,7 @@ def test_a_learner_that_never_catches_up_is_removed_and_the_voters_stay(unit: di
     assert host.data is host.marker is False
     # Once the fault is fixed, an ordinary second run converges.
     host.lag, host.never, host.broken = 0, False, ""
-    join(etcd.world(host), WANT, True)
+    join(etcd.world(host), WANT, check_mode=False)
     joined(etcd, host)
 
 
@@ -188,7 +188,7 @@ def test_a_member_with_a_lag_is_promoted_when_it_has_caught_up_in_two_samples() 
             lags.append(own["lag"])
 
     world.sleep = sleep
-    join(world, WANT, True)
+    join(world, WANT, check_mode=False)
     joined(etcd, unit)
     assert sum(lag <= 5000 for lag in lags) >= 2
 
@@ -198,11 +198,11 @@ def test_the_lock_of_another_join_is_waited_for_and_then_refused() -> None:
     etcd.keys[CLAIM] = (json.dumps({"kind": "join", "name": "e4", "host": "another"}), 99, 1)
     etcd.leases[99] = (9999, 9999)
     with pytest.raises(RefusedError, match="Another join or a cleanup"):
-        join(etcd.world(FakeUnit(etcd, 4)), WANT, True)
+        join(etcd.world(FakeUnit(etcd, 4)), WANT, check_mode=False)
     assert len(etcd.members) == 3
     etcd.leases[99] = (20, etcd.clock.time + 20)
     unit = FakeUnit(etcd, 4)
-    join(etcd.world(unit), WANT, True)
+    join(etcd.world(unit), WANT, check_mode=False)
     joined(etcd, unit)
 
 
@@ -212,7 +212,7 @@ def test_the_lock_of_a_watcher_or_of_this_hosts_killed_call_is_taken_over(kind: 
     etcd.keys[CLAIM] = (json.dumps({"kind": kind, "host": "here" if kind == "join" else "another"}), 99, 1)
     etcd.leases[99] = (9999, 9999)
     unit = FakeUnit(etcd, 4)
-    join(etcd.world(unit), WANT, True)
+    join(etcd.world(unit), WANT, check_mode=False)
     joined(etcd, unit)
     assert etcd.clock.time < 10
 
@@ -221,7 +221,7 @@ def test_a_join_that_lost_its_lock_changes_nothing_more(monkeypatch: pytest.Monk
     etcd = Fake()
     monkeypatch.setattr(etcd_claims.JoinLock, "keep_renewing", lambda claim: setattr(claim, "lost", True))
     with pytest.raises(KubeadmError, match="has lost its lock"):
-        join(etcd.world(FakeUnit(etcd, 4)), WANT, True)
+        join(etcd.world(FakeUnit(etcd, 4)), WANT, check_mode=False)
     assert len(etcd.members) == 3
 
 
@@ -250,26 +250,26 @@ def test_a_join_lock_is_renewed_until_its_lease_ends() -> None:
 
 def test_a_learner_that_others_start_is_kept_for_one_lease() -> None:
     etcd = Fake()
-    join(etcd.world(host="here"), JoinRequest("e4", (peer(4),), vote=False), True)
+    join(etcd.world(host="here"), JoinRequest("e4", (peer(4),), vote=False), check_mode=False)
     assert {CLAIM, RECORD} == set(etcd.keys)
-    outcome = remove_orphans(etcd.world(host="another"), (), True)
+    outcome = remove_orphans(etcd.world(host="another"), (), check_mode=False)
     assert etcd.clock.time > 119, "its claim was waited for"
     assert len(outcome.steps) == 1
     assert etcd.keys == {}
-    join(etcd.world(host="here"), JoinRequest("e4", (peer(4),), vote=False), True)
+    join(etcd.world(host="here"), JoinRequest("e4", (peer(4),), vote=False), check_mode=False)
     FakeUnit(etcd, 4).start()
-    assert [step.split()[0] for step in join(etcd.world(), WANT, True).steps] == ["promote"]
+    assert [step.split()[0] for step in join(etcd.world(), WANT, check_mode=False).steps] == ["promote"]
     assert etcd.keys == {}
 
 
 def test_a_learner_without_its_data_is_removed_after_two_samples_and_added_again() -> None:
     etcd = Fake()
     unit = FakeUnit(etcd, 4)
-    join(etcd.world(unit), JoinRequest("e4", (peer(4),), vote=False), True)
+    join(etcd.world(unit), JoinRequest("e4", (peer(4),), vote=False), check_mode=False)
     old = next(i for i, m in etcd.members.items() if m["number"] == 4)
     unit.data, began = False, etcd.clock.time
     etcd.members[old]["up"] = False
-    done = join(etcd.world(unit), WANT, True)
+    done = join(etcd.world(unit), WANT, check_mode=False)
     assert [step.split()[0] for step in done.steps] == ["remove", "add", "start", "promote"]
     assert etcd.clock.time - began >= 5
     assert old not in etcd.members
@@ -279,7 +279,7 @@ def test_a_learner_without_its_data_is_removed_after_two_samples_and_added_again
 def test_a_leader_moves_its_leadership_before_it_is_removed() -> None:
     etcd = Fake(voters=5)
     leader = format(etcd.leader, "x")
-    done = remove_member(etcd.world(), name="e1", effects=True)
+    done = remove_member(etcd.world(), name="e1", check_mode=False)
     assert done.steps == (
         'transfer leadership from "e1" to "e2"',
         f'remove the member "e1" with the ID {leader}',
@@ -291,7 +291,7 @@ def test_a_leader_moves_its_leadership_before_it_is_removed() -> None:
 def test_a_removal_of_a_missing_member_succeeds() -> None:
     etcd = Fake(voters=5)
     etcd.after["cluster/member/remove"] = lambda: (_ for _ in ()).throw(OSError("timed out"))
-    assert remove_member(etcd.world(), name="e5", effects=True).steps
+    assert remove_member(etcd.world(), name="e5", check_mode=False).steps
     assert etcd.voting() == {"e1", "e2", "e3", "e4"}
 
 
@@ -336,14 +336,14 @@ def orphan(etcd: Fake) -> int:
     return next(i for i, m in etcd.members.items() if m["number"] == 4)
 
 
-def swept(etcd: Fake, effects: bool = True, *joining: str) -> MembershipResult:
-    return remove_orphans(etcd.world(host="another"), joining, effects)
+def swept(etcd: Fake, *joining: str, check_mode: bool = False) -> MembershipResult:
+    return remove_orphans(etcd.world(host="another"), joining, check_mode=check_mode)
 
 
 def test_an_orphan_without_a_record_is_watched_for_a_lease_and_then_removed() -> None:
     etcd = Fake()
     orphan(etcd)
-    predicted = swept(etcd, effects=False)
+    predicted = swept(etcd, check_mode=True)
     assert etcd.keys == {}
     done = swept(etcd)
     assert etcd.clock.time >= 120 + 5
@@ -365,8 +365,8 @@ def test_a_record_without_a_lock_proves_an_orphan_at_once() -> None:
     etcd = Fake()
     identity = orphan(etcd)
     etcd.keys[RECORD] = (json.dumps({"kind": "join", "name": "e4", "member": format(identity, "x")}), 0, 1)
-    assert swept(etcd, True, "e4").steps == (), "it joins"
-    assert swept(etcd, True, "e5", "e40").steps, "others join"
+    assert swept(etcd, "e4").steps == (), "it joins"
+    assert swept(etcd, "e5", "e40").steps, "others join"
     assert etcd.clock.time < 60
 
 
@@ -384,7 +384,7 @@ def test_a_member_that_responds_or_starts_meanwhile_is_kept() -> None:
             etcd.members[identity].update(name="e4", up=True)
 
     world.sleep = sleep
-    assert remove_orphans(world, (), True).steps == ()
+    assert remove_orphans(world, (), check_mode=False).steps == ()
     assert len(etcd.members) == 4
 
 
@@ -403,7 +403,7 @@ def test_a_join_that_comes_back_at_the_last_moment_wins() -> None:
         return look()
 
     world.observe = claimed_late
-    outcome = remove_orphans(world, (), True)
+    outcome = remove_orphans(world, (), check_mode=False)
     assert outcome.steps == ()
     assert len(etcd.members) == 4
     assert outcome.warnings

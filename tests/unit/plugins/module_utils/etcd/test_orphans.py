@@ -112,6 +112,6 @@ def test_an_expired_lease_does_not_keep_a_member(looks: list[tuple[int, ...]], c
         return now, 0 if now < 0 else 3, term[0] if term else 1
 
     world = SimpleNamespace(clock=lambda: float(next(clock)), call_any_member=call_any_member)
-    watch = OrphanWatch(cast(MembershipRunner, world), (), effects=False)
+    watch = OrphanWatch(cast(MembershipRunner, world), (), check_mode=True)
     answers = [watch.is_renewed(JoinEntry("join", lease=7)) for _ in looks]
     assert answers[-1] is cared
