@@ -120,8 +120,8 @@ def main() -> None:
     try:
         host = Host()
         check_images(host, module.params)
-        result = install_bundle(host, module.params, effects=not module.check_mode, label=labeller(module))
-        receipts.store(host, "bundle_files", module.params, effects=not module.check_mode)
+        result = install_bundle(host, module.params, check_mode=module.check_mode, label=labeller(module))
+        receipts.store(host, "bundle_files", module.params, check_mode=module.check_mode)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(**result)

@@ -107,8 +107,8 @@ def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
     try:
         host = Host()
-        result = import_images(host, module.params, effects=not module.check_mode)
-        receipts.store(host, "bundle_images", module.params, effects=not module.check_mode)
+        result = import_images(host, module.params, check_mode=module.check_mode)
+        receipts.store(host, "bundle_images", module.params, check_mode=module.check_mode)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(**result)

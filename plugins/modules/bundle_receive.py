@@ -129,10 +129,10 @@ def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
     try:
         host = Host()
-        result = receive_bundle(host, module.params, effects=not module.check_mode)
+        result = receive_bundle(host, module.params, check_mode=module.check_mode)
         if not result["missing"]:
             kept = {**module.params, "incoming": {}, "urls": []}
-            receipts.store(host, "bundle_receive", kept, effects=not module.check_mode)
+            receipts.store(host, "bundle_receive", kept, check_mode=module.check_mode)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(**result)

@@ -260,8 +260,8 @@ def main() -> None:
             validate_dropins(host, plan.kubelet)
         for warning in files.validate(plan.files):
             module.warn(warning)
-        apply_plan(host, files, plan, module.params["timeout"], effects=not module.check_mode)
-        receipts.store(host, "host_config", module.params, effects=not module.check_mode)
+        apply_plan(host, files, plan, module.params["timeout"], check_mode=module.check_mode)
+        receipts.store(host, "host_config", module.params, check_mode=module.check_mode)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     result = plan.result()

@@ -184,8 +184,8 @@ def main() -> None:
         for warning in cleartext_logins(urls, logins):
             module.warn(warning)
         opener = HttpOpener(module.params["ca_pem"], logins, proxy)
-        result = fetch_release_files(host, module.params, opener, effects=not module.check_mode)
-        receipts.store(host, "release_files", module.params, effects=not module.check_mode)
+        result = fetch_release_files(host, module.params, opener, check_mode=module.check_mode)
+        receipts.store(host, "release_files", module.params, check_mode=module.check_mode)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(**result)

@@ -98,8 +98,8 @@ def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
     try:
         host = Host()
-        result = pull_images(host, module.params, effects=not module.check_mode)
-        receipts.store(host, "release_images", module.params, effects=not module.check_mode)
+        result = pull_images(host, module.params, check_mode=module.check_mode)
+        receipts.store(host, "release_images", module.params, check_mode=module.check_mode)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     for ref in result["unavailable"]:

@@ -151,9 +151,9 @@ def main() -> None:
         for warning in warnings:
             module.warn(warning)
         result = install_packages(
-            store, repository, install=params["state"] == "installed", effects=not module.check_mode
+            store, repository, install=params["state"] == "installed", check_mode=module.check_mode
         )
-        receipts.store(host, "release_packages", params, effects=not module.check_mode)
+        receipts.store(host, "release_packages", params, check_mode=module.check_mode)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(**result)

@@ -50,10 +50,10 @@ class Node:
         given = {"source": "/bundle", "roles": ["worker"], "namespace": "k8s.io", "unpack": True, "timeout": 60.0}
         return {**given, "ctr": str(self.daemon.ctr)}
 
-    def load(self, *, effects: bool = True, **given: Any) -> list[str]:
-        result = import_images(self.host, self.params | given, effects=effects)
+    def load(self, *, check_mode: bool = False, **given: Any) -> list[str]:
+        result = import_images(self.host, self.params | given, check_mode=check_mode)
         receipt = {"receipt": {"name": "kube_bundle_images", "digest": "d"}}
-        receipts.store(self.host, "bundle_images", self.params | receipt, effects=effects)
+        receipts.store(self.host, "bundle_images", self.params | receipt, check_mode=check_mode)
         return list(result["steps"])
 
     def unpacked(self, name: str) -> Path:
@@ -153,7 +153,7 @@ def test_damage_is_named_and_repaired_while_a_container_holds_the_snapshot(node:
     files[2].unlink()
     assert node.damage() == {ETCD: "damaged in /bin/etcdutl", PROXY: "damaged in /bin/iptables, /bin/kube-proxy"}
     assert PLANNERS["bundle_images"](node.host, node.params)
-    assert node.load(effects=False) == node.load() == [f"repair {ETCD}", f"repair {PROXY}"]
+    assert node.load(check_mode=True) == node.load() == [f"repair {ETCD}", f"repair {PROXY}"]
     assert [(path.read_bytes(), path.stat().st_mode & 0o777) for path in files] == [(CONTENT, 0o755)] * 3
     assert (node.load(), node.damage()) == ([], {})
 
@@ -203,9 +203,9 @@ def test_a_pulled_image_is_synced_and_repaired_without_the_registry(
         (hosts / "hosts.toml").write_text(f'server = "{url}"\n')
         params = node.params | {"refs": ["registry.test/etcd:1"], "hosts_dir": str(hosts.parent)}
         synced = record_syncs(monkeypatch)
-        assert pull_images(node.host, params, effects=True)["steps"] == ["pull registry.test/etcd:1"]
+        assert pull_images(node.host, params, check_mode=False)["steps"] == ["pull registry.test/etcd:1"]
     assert node.unpacked("etcdutl") in synced
     os.truncate(node.unpacked("etcdutl"), 100)
-    assert pull_images(node.host, params, effects=True)["steps"] == ["repair registry.test/etcd:1"]
+    assert pull_images(node.host, params, check_mode=False)["steps"] == ["repair registry.test/etcd:1"]
     assert node.unpacked("etcdutl").read_bytes() == CONTENT
     assert PLANNERS["release_images"](node.host, params) == []

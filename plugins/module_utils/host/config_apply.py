@@ -16,8 +16,8 @@ from .systemd import apply_units
 from .users import make_users
 
 
-def apply_plan(host: Host, files: Files, plan: HostConfigPlan, timeout: float, *, effects: bool) -> None:
-    if effects:
+def apply_plan(host: Host, files: Files, plan: HostConfigPlan, timeout: float, *, check_mode: bool) -> None:
+    if not check_mode:
         make_users(host, plan.users)
         files.new_accounts = ()
         apply_units(host, plan.units.early, timeout)

@@ -46,10 +46,10 @@ def receipt_path(name: str) -> str:
     return f"{FOLDER}/{name}.json"
 
 
-def store(host: Host, module: str, params: Mapping[str, Any], *, effects: bool) -> None:
+def store(host: Host, module: str, params: Mapping[str, Any], *, check_mode: bool) -> None:
     """Store the call's arguments. Without a digest, as for calls with secrets, an old receipt is removed."""
     receipt = params.get("receipt")
-    if not effects or not receipt:
+    if check_mode or not receipt:
         return
     path = receipt_path(receipt["name"])
     if not receipt["digest"]:

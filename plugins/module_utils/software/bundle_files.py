@@ -235,7 +235,7 @@ def select_files(host: Host, bundle: Bundle, roles: list[str], only: list[str] |
     return [file for file in bundle.files_for(roles, names) if file.install not in kept]
 
 
-def install_bundle(host: Host, params: dict[str, Any], *, effects: bool, label: Labeller = None) -> dict[str, Any]:
+def install_bundle(host: Host, params: dict[str, Any], *, check_mode: bool, label: Labeller = None) -> dict[str, Any]:
     """Compare the binaries, verify the bundle, then install what differs."""
     source = check_path(params["source"])
     bundle = parse_bundle(host.read_text(f"{source}/manifest.json"), source)
@@ -255,11 +255,11 @@ def install_bundle(host: Host, params: dict[str, Any], *, effects: bool, label: 
     steps = plan.steps() + [f"replace {path} with a link to {RUNC}" for path in links]
     archives = bundle.images_for(params["roles"]) if params["only"] is None else []
     expected = {archive.path: archive.sha256 for archive in archives}
-    if not effects:
+    if check_mode:
         # A real run verifies the binaries while copying them.
         expected.update({file.path: file.sha256 for file in plan.copies})
     verify_sources(cache, source, expected)
-    if effects:
+    if not check_mode:
         Installer(host, cache, label).install(bundle, source, plan)
         for path in links:
             link_to_runc(host, path)

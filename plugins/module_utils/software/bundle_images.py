@@ -93,7 +93,7 @@ class ImageImporter:
 
 
 def plan_import(
-    host: Host, params: dict[str, Any], *, effects: bool
+    host: Host, params: dict[str, Any], *, check_mode: bool
 ) -> tuple[ImageImporter, list[ImageArchive], ImagePlan]:
     """Check the arguments, and compare the bundle with containerd's list of images."""
     source = check_path(params["source"])
@@ -103,6 +103,6 @@ def plan_import(
     archives = parse_bundle(host.read_text(f"{source}/manifest.json"), source).images_for(params["roles"])
     ctr = check_path(params["ctr"])
     store = ImageImporter(
-        host, Containerd(host, ctr, params["namespace"], params["timeout"], absent_is_empty=not effects)
+        host, Containerd(host, ctr, params["namespace"], params["timeout"], absent_is_empty=check_mode)
     )
     return store, archives, store.plan(archives)

@@ -29,22 +29,22 @@ def fetch_parts(receiver: BundleReceiver, urls: Sequence[str], missing: Sequence
     return sum(file.received for file in fetched)
 
 
-def receive_bundle(host: Host, params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
+def receive_bundle(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     """Store transferred files or download missing ones, then write the manifest. Returns what is still missing."""
     receiver = BundleReceiver(host, params["dest"], params["manifest"])
     check_bundle(receiver.bundle, params["dest"], params["kube_version"], os.uname().machine)
     roles, received = params["roles"], 0
-    if effects and params["incoming"]:
+    if not check_mode and params["incoming"]:
         receiver.store_incoming(params["incoming"])
     missing = receiver.missing(roles)
     steps = [f"receive {path}" for path in missing]
     receiver.require_space(missing, roles)
-    if effects and missing and params["urls"]:
+    if not check_mode and missing and params["urls"]:
         received = fetch_parts(receiver, params["urls"], missing, roles)
         missing = receiver.missing(roles)
     changed = bool(steps or params["incoming"]) or not receiver.has_manifest()
-    if effects and not missing and not receiver.has_manifest():
+    if not check_mode and not missing and not receiver.has_manifest():
         receiver.write_manifest()
-    if effects:
+    if not check_mode:
         receiver.cache.save()
     return {"changed": changed, "missing": missing, "steps": steps, "bytes": received}

@@ -133,9 +133,9 @@ class ImageKeeper:
         self._on_disk.add(layer)
 
 
-def keep_images(keeper: ImageKeeper, images: Mapping[str, str], *, effects: bool) -> list[str]:
+def keep_images(keeper: ImageKeeper, images: Mapping[str, str], *, check_mode: bool) -> list[str]:
     """Secure the images, or only compare them. Returns the steps."""
-    return [f"repair {ref}" for ref in (keeper.secure(images) if effects else keeper.damaged(images))]
+    return [f"repair {ref}" for ref in (keeper.damaged(images) if check_mode else keeper.secure(images))]
 
 
 def _beyond_repair(ref: str, found: str) -> CommandError:

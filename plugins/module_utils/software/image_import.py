@@ -16,18 +16,18 @@ from .bundle_images import plan_import
 from .image_files import ImageKeeper, keep_images
 
 
-def import_images(host: Host, params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
+def import_images(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     """Compare the images, verify the archives to import, then import, pin and sync them."""
-    store, archives, plan = plan_import(host, params, effects=effects)
+    store, archives, plan = plan_import(host, params, check_mode=check_mode)
     source, keeper, digests = check_path(params["source"]), ImageKeeper(host, store.containerd), plan.present
     cache = FileCache(host, BUNDLE_STATE)
     verify_sources(cache, source, {archive.path: archive.sha256 for archive in plan.imports})
-    if effects:
+    if not check_mode:
         cache.save()
         if plan.imports:
             keeper.before_unpacking()
         digests = store.apply(plan, source, archives, unpack=params["unpack"])
-    steps = plan.steps() + (keep_images(keeper, digests, effects=effects) if params["unpack"] else [])
+    steps = plan.steps() + (keep_images(keeper, digests, check_mode=check_mode) if params["unpack"] else [])
     return {
         "changed": bool(steps),
         "imported": [archive.path for archive in plan.imports],

@@ -77,7 +77,7 @@ def plan_pins(
     )
 
 
-def pin_images(host: Host, params: Mapping[str, Any], *, effects: bool) -> dict[str, Any]:
+def pin_images(host: Host, params: Mapping[str, Any], *, check_mode: bool) -> dict[str, Any]:
     """Compare all images, then set and remove the labels."""
     if not re.fullmatch(NAMESPACE, params["namespace"]):
         found = repr(params["namespace"][:80])
@@ -90,7 +90,7 @@ def pin_images(host: Host, params: Mapping[str, Any], *, effects: bool) -> dict[
         used = sorted({*containerd.used(), *static})
     images = containerd.images()
     plan = plan_pins(images, pinned, unpinned, used, ignore=params["missing"] == "ignore")
-    if effects:
+    if not check_mode:
         for ref in plan.pins:
             containerd.pin(ref)
         for ref in plan.unpins:

@@ -26,13 +26,13 @@ def host_config(host: Host, params: dict[str, Any]) -> list[str]:
 def bundle_files(host: Host, params: dict[str, Any]) -> list[str]:
     from .bundle_files import install_bundle  # noqa: PLC0415 - see above
 
-    return list(install_bundle(host, params, effects=False)["steps"])
+    return list(install_bundle(host, params, check_mode=True)["steps"])
 
 
 def bundle_images(host: Host, params: dict[str, Any]) -> list[str]:
     from .bundle_images import plan_import  # noqa: PLC0415 - see above
 
-    _importer, _archives, plan = plan_import(host, params, effects=False)
+    _importer, _archives, plan = plan_import(host, params, check_mode=True)
     return plan.steps() + (_unsynced(host, plan.present) if params["unpack"] else [])
 
 

@@ -67,13 +67,13 @@ def download(
 
 
 def fetch_release_files(
-    host: Host, params: Mapping[str, Any], opener: Opener | None, *, effects: bool
+    host: Host, params: Mapping[str, Any], opener: Opener | None, *, check_mode: bool
 ) -> dict[str, Any]:
-    """Download and unpack missing files, and write the manifest. Without an opener or effects, only compare."""
+    """Download and unpack missing files, and write the manifest. In check mode or without an opener, only compare."""
     files = needed_files(host, params)
     store = ReleaseStore(host, params["dest"])
     missing = store.missing(files, params["kube_version"])
-    fetched = download(store, opener, missing) if effects and missing and opener else []
+    fetched = download(store, opener, missing) if not check_mode and missing and opener else []
     if fetched:
         store.write({**store.manifest(files, params["kube_version"], params["arch"]), "keeps_packages": True})
     return {

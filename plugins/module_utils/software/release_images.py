@@ -29,14 +29,14 @@ FINAL_ERRORS = (": not found", "401 Unauthorized", "403 Forbidden", "pull access
 
 
 def pull_images(
-    host: Host, params: dict[str, Any], *, effects: bool, sleep: Callable[[float], None] = time.sleep
+    host: Host, params: dict[str, Any], *, check_mode: bool, sleep: Callable[[float], None] = time.sleep
 ) -> dict[str, Any]:
     """Pull missing images in parallel, then sync and pin all. One error lists all images that cannot be pulled."""
-    containerd = Containerd(host, check_path(params["ctr"]), "k8s.io", params["timeout"], absent_is_empty=not effects)
+    containerd = Containerd(host, check_path(params["ctr"]), "k8s.io", params["timeout"], absent_is_empty=check_mode)
     keeper, images = ImageKeeper(host, containerd), containerd.images()
     plan = plan_pulls(params["refs"], images)
     errors: dict[str, str] = {}
-    if effects and plan.pulls:
+    if not check_mode and plan.pulls:
         keeper.before_unpacking()
         with ThreadPoolExecutor(max_workers=PARALLEL) as pool:
             outcomes = list(pool.map(lambda ref: pull_image(containerd, ref, params["hosts_dir"], sleep), plan.pulls))
@@ -55,10 +55,10 @@ def pull_images(
             )
         plan = PullPlan(tuple(ref for ref in plan.pulls if ref not in errors), plan.pins)
         images = containerd.images()
-    steps = plan.steps() + keep_images(keeper, digests_of(params["refs"], images), effects=effects)
-    for ref in (*plan.pulls, *plan.pins) if effects else ():
+    steps = plan.steps() + keep_images(keeper, digests_of(params["refs"], images), check_mode=check_mode)
+    for ref in () if check_mode else (*plan.pulls, *plan.pins):
         containerd.pin(ref)
-    pulled = list(plan.pulls) if effects else []
+    pulled = [] if check_mode else list(plan.pulls)
     return {"changed": bool(steps), "pulled": pulled, "steps": steps, "unavailable": list(errors)}
 
 

@@ -220,10 +220,10 @@ def _install(store: PackageStore, repository: Repository, plan: PackagePlan) -> 
     store.remove_downloads(repository)
 
 
-def install_packages(store: PackageStore, repository: Repository, *, install: bool, effects: bool) -> dict[str, Any]:
+def install_packages(store: PackageStore, repository: Repository, *, install: bool, check_mode: bool) -> dict[str, Any]:
     """Configure the repository, download the packages and, with `install`, install them."""
     plan = store.plan(repository)
-    if effects:
+    if not check_mode:
         store.write(plan)
         if plan.packages or plan.damaged or plan.is_interrupted:
             store.transactions.recover()

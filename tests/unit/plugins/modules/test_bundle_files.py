@@ -31,15 +31,15 @@ def test_check_predicts_the_real_run_and_the_second_has_nothing_to_do(tmp_path: 
     host = FakeHost(tmp_path)
     write_bundle(host)
     before = tree(tmp_path)
-    predicted = install_bundle(host, PARAMS, effects=False)
+    predicted = install_bundle(host, PARAMS, check_mode=True)
     assert tree(tmp_path) == before
-    real = install_bundle(host, PARAMS, effects=True)
+    real = install_bundle(host, PARAMS, check_mode=False)
     assert predicted == real
     assert real["changed"] is True
     assert "/usr/bin/kubelet" in real["installed"]
     assert real["versions"] == {"kubernetes": "1.36.3", "etcd": "3.6.16"}
     after = tree(tmp_path)
-    again = install_bundle(host, PARAMS, effects=True)
+    again = install_bundle(host, PARAMS, check_mode=False)
     assert (again["changed"], again["installed"], again["steps"]) == (False, [], [])
     assert tree(tmp_path) == after
 
@@ -50,9 +50,9 @@ def test_a_bundle_with_another_containerd_than_the_planned_one_is_refused(tmp_pa
     path = Path(host.real(f"{SOURCE}/manifest.json"))
     path.write_text(json.dumps({**json.loads(path.read_text()), "versions": {"containerd": "2.4.2"}}))
     with pytest.raises(InputError, match=r"kube_containerd_version=2\.3\.7"):
-        install_bundle(host, {**PARAMS, "containerd": "2.3.7"}, effects=True)
+        install_bundle(host, {**PARAMS, "containerd": "2.3.7"}, check_mode=False)
     assert not host.exists("/usr/bin/kubelet")
-    assert install_bundle(host, {**PARAMS, "containerd": "2.4.2"}, effects=True)["changed"]
+    assert install_bundle(host, {**PARAMS, "containerd": "2.4.2"}, check_mode=False)["changed"]
 
 
 def test_a_node_keeps_a_containerd_1_that_a_package_has_installed(tmp_path: Path) -> None:
@@ -69,8 +69,8 @@ def test_a_bundle_without_the_chosen_etcd_is_refused(tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
     write_bundle(host)
     with pytest.raises(InputError, match=r"does not have etcd 3\.6\.18.*-e kube_etcd_version=3\.6\.18"):
-        install_bundle(host, {**PARAMS, "only": [], "versions": {"etcd": "v3.6.18", "runc": ""}}, effects=False)
-    assert install_bundle(host, {**PARAMS, "versions": {"etcd": "v3.6.16", "runc": ""}}, effects=True)["changed"]
+        install_bundle(host, {**PARAMS, "only": [], "versions": {"etcd": "v3.6.18", "runc": ""}}, check_mode=True)
+    assert install_bundle(host, {**PARAMS, "versions": {"etcd": "v3.6.16", "runc": ""}}, check_mode=False)["changed"]
 
 
 @pytest.mark.parametrize(
@@ -102,7 +102,7 @@ def test_site_leaves_another_version_of_the_runtime_to_upgrade_containerd(
 def test_a_worker_gets_no_etcdctl(tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
     write_bundle(host)
-    install_bundle(host, {**PARAMS, "roles": ["worker"]}, effects=True)
+    install_bundle(host, {**PARAMS, "roles": ["worker"]}, check_mode=False)
     assert not host.exists("/usr/bin/etcdctl")
     assert host.exists("/opt/cni/bin/bridge")
 
@@ -110,7 +110,7 @@ def test_a_worker_gets_no_etcdctl(tmp_path: Path) -> None:
 def test_an_etcd_machine_gets_kubeadm_and_no_kubelet(tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
     write_bundle(host)
-    real = install_bundle(host, {**PARAMS, "roles": ["etcd"]}, effects=True)
+    real = install_bundle(host, {**PARAMS, "roles": ["etcd"]}, check_mode=False)
     assert set(real["installed"]) == {"/usr/bin/kubeadm", "/usr/bin/etcdctl"}
 
 
@@ -129,8 +129,8 @@ def test_another_etcd_stays_where_it_has_data(tmp_path: Path, data: bool, versio
     if data:
         Path(host.real("/var/lib/etcd/member")).mkdir(parents=True)
     stays = data and version in (("3.7.3",) if only else ("3.7.3", "3.6.2"))
-    for effects in (False, True):
-        done = install_bundle(host, {**PARAMS, "roles": ["etcd"], "only": only}, effects=effects)
+    for check_mode in (True, False):
+        done = install_bundle(host, {**PARAMS, "roles": ["etcd"], "only": only}, check_mode=check_mode)
         assert set(done["installed"]) == (set() if stays else {"/usr/bin/etcdctl", "/usr/bin/kubeadm"})
     assert [program.read_text() == "of another release" for program in programs] == [True, stays, stays]
 
@@ -155,17 +155,17 @@ def test_a_joined_node_keeps_its_runtime_unless_it_is_named(
 ) -> None:
     host = FakeHost(tmp_path)
     offer_runtime(host, "2.4.2")
-    install_bundle(host, PARAMS, effects=True)
+    install_bundle(host, PARAMS, check_mode=False)
     if joined:
         host.write("/etc/kubernetes/kubelet.conf", "")
     offer_runtime(host, "2.5.0")
-    installed = install_bundle(host, {**PARAMS, "only": only}, effects=True)["installed"]
+    installed = install_bundle(host, {**PARAMS, "only": only}, check_mode=False)["installed"]
     assert installed == (["/usr/bin/containerd", "/usr/bin/runc"] if replaced else [])
 
 
 @pytest.mark.parametrize("path", ["bin/kubelet", "images/control-plane.tar"])
-@pytest.mark.parametrize("effects", [True, False])
-def test_a_wrong_checksum_stops_before_anything_is_installed(tmp_path: Path, path: str, effects: bool) -> None:
+@pytest.mark.parametrize("check_mode", [False, True])
+def test_a_wrong_checksum_stops_before_anything_is_installed(tmp_path: Path, path: str, check_mode: bool) -> None:
     """The image archives must be checked too, before containerd is started."""
     host = FakeHost(tmp_path)
     write_bundle(host)
@@ -173,7 +173,7 @@ def test_a_wrong_checksum_stops_before_anything_is_installed(tmp_path: Path, pat
     victim.write_bytes(victim.read_bytes()[:-1] + b"X")
     before = files_of(tmp_path)
     with pytest.raises(InputError, match=r"expected SHA-256 .* found"):
-        install_bundle(host, PARAMS, effects=effects)
+        install_bundle(host, PARAMS, check_mode=check_mode)
     assert files_of(tmp_path) == before
 
 
@@ -181,13 +181,13 @@ def test_a_worker_does_not_care_for_a_control_planes_archive(tmp_path: Path) -> 
     host = FakeHost(tmp_path)
     write_bundle(host)
     Path(host.real(f"{SOURCE}/images/control-plane.tar")).unlink()
-    assert install_bundle(host, {**PARAMS, "roles": ["worker"]}, effects=True)["changed"]
+    assert install_bundle(host, {**PARAMS, "roles": ["worker"]}, check_mode=False)["changed"]
 
 
 def test_only_some_files(tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
     write_bundle(host)
-    result = install_bundle(host, {**PARAMS, "only": ["kubelet"]}, effects=True)
+    result = install_bundle(host, {**PARAMS, "only": ["kubelet"]}, check_mode=False)
     assert result["installed"] == ["/usr/bin/kubelet"]
     assert not host.exists("/usr/bin/kubeadm")
 

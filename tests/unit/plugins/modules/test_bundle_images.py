@@ -68,9 +68,9 @@ def calls(tmp_path: Path) -> list[str]:
 
 
 def test_check_predicts_the_real_run_and_the_second_asks_once(host: FakeHost, tmp_path: Path) -> None:
-    predicted = import_images(host, params(host), effects=False)
+    predicted = import_images(host, params(host), check_mode=True)
     assert not (tmp_path / "store.json").exists()
-    real = import_images(host, params(host), effects=True)
+    real = import_images(host, params(host), check_mode=False)
     assert predicted == real
     assert real["changed"] is True
     assert real["imported"] == ["images/node.tar", "images/control-plane.tar"]
@@ -78,7 +78,7 @@ def test_check_predicts_the_real_run_and_the_second_asks_once(host: FakeHost, tm
     labels = {label for _digest, label in json.loads((tmp_path / "store.json").read_text()).values()}
     assert labels == {"io.cri-containerd.pinned=pinned"}
     calls(tmp_path)
-    again = import_images(host, params(host), effects=True)
+    again = import_images(host, params(host), check_mode=False)
     assert (again["changed"], again["imported"], again["steps"]) == (False, [], [])
     assert calls(tmp_path) == ["images ls"]
 
@@ -86,13 +86,13 @@ def test_check_predicts_the_real_run_and_the_second_asks_once(host: FakeHost, tm
 def test_a_damaged_archive_is_never_imported(host: FakeHost, tmp_path: Path) -> None:
     host.write(f"{SOURCE}/images/node.tar", b"node archivX")
     with pytest.raises(InputError, match=r"images/node\.tar: expected SHA-256"):
-        import_images(host, params(host), effects=True)
+        import_images(host, params(host), check_mode=False)
     assert calls(tmp_path) == ["images ls"]
 
 
 def test_in_check_mode_a_containerd_that_is_not_there_yet_has_no_images(host: FakeHost) -> None:
     arguments = params(host, ctr="/usr/bin/no-such-ctr")
-    assert len(import_images(host, arguments, effects=False)["imported"]) == 2
+    assert len(import_images(host, arguments, check_mode=True)["imported"]) == 2
 
 
 @pytest.mark.slow

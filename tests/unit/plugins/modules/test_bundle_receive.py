@@ -56,14 +56,14 @@ def params(manifest: str, **given: Any) -> dict[str, Any]:
 
 def send(host: FakeHost, archive: archives.BundleArchive, tmp_path: Path, roles: list[str]) -> dict[str, Any]:
     """Do what the action does: query the missing parts, copy them, and have the module store them."""
-    told = receive_bundle(host, params(archive.text, roles=roles), effects=True)
+    told = receive_bundle(host, params(archive.text, roles=roles), check_mode=False)
     cache = BundleCache(archive, str(tmp_path / "cache"))
     incoming = {}
     for number, path in enumerate(told["missing"]):
         incoming[path] = str(tmp_path / f"sent-{number}")
         Path(incoming[path]).write_bytes(Path(cache.part(path)).read_bytes())
     return {
-        **receive_bundle(host, params(archive.text, roles=roles, incoming=incoming), effects=True),
+        **receive_bundle(host, params(archive.text, roles=roles, incoming=incoming), check_mode=False),
         "sent": told["missing"],
     }
 
@@ -77,7 +77,7 @@ def test_a_worker_gets_what_a_worker_needs_and_installs_it(made: Path, tmp_path:
     left = {str(path.relative_to(host.real(DEST))) for path in Path(host.real(DEST)).rglob("*") if path.is_file()}
     assert left == {*WORKER, "manifest.json"}
     wanted = {"source": DEST, "kube_version": "1.36.3", "roles": ["worker"], "only": None}
-    assert "/usr/bin/kubelet" in install_bundle(host, wanted, effects=True)["installed"]
+    assert "/usr/bin/kubelet" in install_bundle(host, wanted, check_mode=False)["installed"]
 
 
 def test_an_etcd_machine_gets_no_images_and_nothing_of_a_node(made: Path, tmp_path: Path) -> None:
@@ -92,7 +92,7 @@ def test_a_second_delivery_sends_nothing_and_proves_itself(made: Path, tmp_path:
     archive = archives.open_archive(str(made))
     assert PLANNERS["bundle_receive"](host, params(archive.text))
     send(host, archive, tmp_path, ["worker"])
-    again = receive_bundle(host, params(archive.text), effects=True)
+    again = receive_bundle(host, params(archive.text), check_mode=False)
     assert again == {"changed": False, "missing": [], "steps": [], "bytes": 0}
     assert PLANNERS["bundle_receive"](host, params(archive.text)) == []
     # When the host becomes a control plane node, only the missing parts are copied.
@@ -102,7 +102,7 @@ def test_a_second_delivery_sends_nothing_and_proves_itself(made: Path, tmp_path:
 def test_check_mode_writes_nothing(made: Path, tmp_path: Path) -> None:
     host = FakeHost(tmp_path / "host")
     before = tree(tmp_path / "host") if (tmp_path / "host").exists() else {}
-    told = receive_bundle(host, params(archives.open_archive(str(made)).text), effects=False)
+    told = receive_bundle(host, params(archives.open_archive(str(made)).text), check_mode=True)
     assert set(told["missing"]) == WORKER
     assert tree(tmp_path / "host") == before
 
@@ -112,7 +112,7 @@ def test_fault_10_damaged_on_the_way(made: Path, tmp_path: Path) -> None:
     archive = archives.open_archive(str(made))
     (tmp_path / "sent").write_bytes(b"kubelet 1.36.X")
     with pytest.raises(InputError, match=r"expected SHA-256 [0-9a-f]{64}, found [0-9a-f]{64}"):
-        receive_bundle(host, params(archive.text, incoming={"bin/kubelet": str(tmp_path / "sent")}), effects=True)
+        receive_bundle(host, params(archive.text, incoming={"bin/kubelet": str(tmp_path / "sent")}), check_mode=False)
     assert not [path for path in Path(host.real(DEST)).rglob("*") if path.is_file()]
 
 
@@ -184,12 +184,14 @@ def test_from_another_host(made: Path, tmp_path: Path) -> None:
     archive = archives.open_archive(str(made))
     with serving() as server:
         server.files = {f"/{path}": content for path, content in CONTENT.items()}
-        result = receive_bundle(host, params(archive.text, urls=[server.url("/")]), effects=True)
+        result = receive_bundle(host, params(archive.text, urls=[server.url("/")]), check_mode=False)
         assert result["missing"] == []
         assert result["bytes"] == sum(len(CONTENT[path]) for path in WORKER)
         server.files["/bin/etcdctl"] = b"something else"
         with pytest.raises(UnreachableError, match="has 14 bytes instead of 7"):
-            receive_bundle(host, params(archive.text, urls=[server.url("/")], roles=["control_plane"]), effects=True)
+            receive_bundle(
+                host, params(archive.text, urls=[server.url("/")], roles=["control_plane"]), check_mode=False
+            )
 
 
 @pytest.mark.parametrize(
@@ -203,14 +205,14 @@ def test_from_another_host(made: Path, tmp_path: Path) -> None:
 def test_what_is_refused(made: Path, tmp_path: Path, change: dict[str, str], words: str) -> None:
     text = archives.open_archive(str(made)).text
     with pytest.raises(InputError, match=words):
-        receive_bundle(FakeHost(tmp_path / "host"), {**params(text), **change}, effects=True)
+        receive_bundle(FakeHost(tmp_path / "host"), {**params(text), **change}, check_mode=False)
 
 
 def test_no_room(made: Path, tmp_path: Path) -> None:
     manifest = json.loads(archives.open_archive(str(made)).text)
     manifest["files"][0]["size"] = 1 << 60
     with pytest.raises(RefusedError, match="There is not enough space"):
-        receive_bundle(FakeHost(tmp_path), params(json.dumps(manifest)), effects=True)
+        receive_bundle(FakeHost(tmp_path), params(json.dumps(manifest)), check_mode=False)
 
 
 def test_the_module_alone(made: Path, tmp_path: Path) -> None:

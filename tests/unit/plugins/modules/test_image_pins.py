@@ -117,7 +117,7 @@ def test_static_pods_count_even_when_no_container_of_theirs_is_there(node: Image
     host.write("/etc/kubernetes/manifests/kube-apiserver.yaml", f"spec:\n  containers:\n  - image: {NEW}\n")
     host.programs[str(node.ctr)] = lambda argv: super(FakeHost, host).run(argv)
     params = {"pinned": [], "unpinned": [], "running": True, "missing": "error", "namespace": "k8s.io", "timeout": 60.0}
-    done = pin_images(host, {**params, "ctr": str(node.ctr)}, effects=True)
+    done = pin_images(host, {**params, "ctr": str(node.ctr)}, check_mode=False)
     assert NEW in done["used"]
     assert node.pinned() == {OLD, NEW, PAUSE}
 

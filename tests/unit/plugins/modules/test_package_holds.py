@@ -37,7 +37,7 @@ def call(host: Host, url: str, version: str, packages: tuple[str, ...] = ALL, *,
     manager = "apt" if isinstance(host, AptHost) else "dnf"
     store = PackageStore(host, Files(host, check_mode=False), manager, lambda seconds: None)
     repository = Repository(url, RENEWED, version, packages)
-    return bool(install_packages(store, repository, install=install, effects=True)["changed"])
+    return bool(install_packages(store, repository, install=install, check_mode=False)["changed"])
 
 
 class AptHost(FakeHost):

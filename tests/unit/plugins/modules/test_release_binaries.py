@@ -72,11 +72,11 @@ class Node:
         rows = files_of(version, MACHINE, ["worker"], base=self.server.url("/"), packaged=packages)
         files = [self.publish(row) | {"sha256": pinned} for row in rows]
         params = {"dest": f"/srv/bundles/{version}", "kube_version": version, "arch": MACHINE, "files": files}
-        return bool(fetch_release_files(self.host, params, HttpOpener(), effects=True)["changed"])
+        return bool(fetch_release_files(self.host, params, HttpOpener(), check_mode=False)["changed"])
 
     def install(self, version: str, *only: str) -> list[str]:
         params = {"source": f"/srv/bundles/{version}", "kube_version": version, "roles": ["worker"]}
-        return list(install_bundle(self.host, params | {"only": list(only) or None}, effects=True)["installed"])
+        return list(install_bundle(self.host, params | {"only": list(only) or None}, check_mode=False)["installed"])
 
     def install_packages(self, version: str) -> None:
         status(self.host, **dict.fromkeys(PACKAGES, f"{version}-1.1"), **{"kubernetes-cni": "1.8.0-1.1"})

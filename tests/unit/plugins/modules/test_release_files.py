@@ -76,13 +76,13 @@ def params(server: FileServer, **given: Any) -> dict[str, Any]:
 
 def install(host: FakeHost) -> dict[str, Any]:
     return install_bundle(
-        host, {"source": DEST, "kube_version": "1.36.3", "roles": ["worker"], "only": None}, effects=True
+        host, {"source": DEST, "kube_version": "1.36.3", "roles": ["worker"], "only": None}, check_mode=False
     )
 
 
 def test_what_is_fetched_is_installed_like_a_bundle(server: FileServer, tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
-    result = fetch_release_files(host, params(server), HttpOpener(), effects=True)
+    result = fetch_release_files(host, params(server), HttpOpener(), check_mode=False)
     assert result["changed"]
     assert result["bytes"] == len(server.files["/containerd.tar.gz"]) + len(server.files["/runc"])
     bundle = parse_bundle(host.read_text(f"{DEST}/manifest.json"), DEST)
@@ -102,9 +102,9 @@ def test_what_is_fetched_is_installed_like_a_bundle(server: FileServer, tmp_path
 
 def test_a_second_run_asks_no_server_and_proves_itself(server: FileServer, tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
-    fetch_release_files(host, params(server), HttpOpener(), effects=True)
+    fetch_release_files(host, params(server), HttpOpener(), check_mode=False)
     asked = len(server.requests)
-    again = fetch_release_files(host, params(server), HttpOpener(), effects=True)
+    again = fetch_release_files(host, params(server), HttpOpener(), check_mode=False)
     assert (again["changed"], again["steps"], again["bytes"]) == (False, [], 0)
     assert len(server.requests) == asked
     assert PLANNERS["release_files"](host, params(server)) == []
@@ -113,12 +113,12 @@ def test_a_second_run_asks_no_server_and_proves_itself(server: FileServer, tmp_p
 @pytest.mark.parametrize("lost", ["programs/containerd-2.4.2/ctr", "downloads/runc-1.5.2/runc", "manifest.json"])
 def test_what_is_lost_or_damaged_is_fetched_again(server: FileServer, tmp_path: Path, lost: str) -> None:
     host = FakeHost(tmp_path)
-    fetch_release_files(host, params(server), HttpOpener(), effects=True)
+    fetch_release_files(host, params(server), HttpOpener(), check_mode=False)
     for damage in (b"", None):
         path = Path(host.real(f"{DEST}/{lost}"))
         path.unlink() if damage is None else path.write_bytes(damage)
         assert PLANNERS["release_files"](host, params(server))
-        assert fetch_release_files(host, params(server), HttpOpener(), effects=True)["changed"]
+        assert fetch_release_files(host, params(server), HttpOpener(), check_mode=False)["changed"]
         assert PLANNERS["release_files"](host, params(server)) == []
     install(host)
 
@@ -126,20 +126,20 @@ def test_what_is_lost_or_damaged_is_fetched_again(server: FileServer, tmp_path: 
 def test_check_mode_predicts_and_asks_nobody(server: FileServer, tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
     before = tree(tmp_path)
-    predicted = fetch_release_files(host, params(server), HttpOpener(), effects=False)
+    predicted = fetch_release_files(host, params(server), HttpOpener(), check_mode=True)
     assert tree(tmp_path) == before
     assert server.requests == []
-    real = fetch_release_files(host, params(server), HttpOpener(), effects=True)
+    real = fetch_release_files(host, params(server), HttpOpener(), check_mode=False)
     assert (predicted["changed"], predicted["steps"]) == (real["changed"], real["steps"])
 
 
 def test_another_version_fetches_what_is_new_alone(server: FileServer, tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
-    fetch_release_files(host, params(server), HttpOpener(), effects=True)
+    fetch_release_files(host, params(server), HttpOpener(), check_mode=False)
     server.files["/runc"] = b"runc 1.5.3"
     newer = params(server)
     newer["files"][1] |= {"path": "downloads/runc-1.5.3/runc", "version": "1.5.3"}
-    result = fetch_release_files(host, newer, HttpOpener(), effects=True)
+    result = fetch_release_files(host, newer, HttpOpener(), check_mode=False)
     assert result["steps"] == ["fetch downloads/runc-1.5.3/runc"]
     assert result["bytes"] == len(b"runc 1.5.3")
 
@@ -149,11 +149,11 @@ def test_fault_10_nothing_is_listed_when_one_file_is_wrong(server: FileServer, t
     wrong = params(server)
     wrong["files"][1]["sha256"] = "0" * 64
     with pytest.raises(UnreachableError, match=f"expected SHA-256 {'0' * 64}"):
-        fetch_release_files(host, wrong, HttpOpener(), effects=True)
+        fetch_release_files(host, wrong, HttpOpener(), check_mode=False)
     assert not host.exists(f"{DEST}/manifest.json")
     # Complete files are not downloaded again.
     server.requests.clear()
-    fetch_release_files(host, params(server), HttpOpener(), effects=True)
+    fetch_release_files(host, params(server), HttpOpener(), check_mode=False)
     assert [path for path, _range, _login in server.requests] == ["/runc"]
 
 
@@ -162,13 +162,13 @@ def test_an_archive_without_the_program(server: FileServer, tmp_path: Path, memb
     wanted = params(server)
     wanted["files"][0]["members"] = {member: "/usr/bin/x"}
     with pytest.raises(InputError, match=f"no {member}"):
-        fetch_release_files(FakeHost(tmp_path), wanted, HttpOpener(), effects=True)
+        fetch_release_files(FakeHost(tmp_path), wanted, HttpOpener(), check_mode=False)
 
 
 def test_an_archive_that_is_none(server: FileServer, tmp_path: Path) -> None:
     server.files["/containerd.tar.gz"] = b"no archive"
     with pytest.raises(InputError, match="cannot be read"):
-        fetch_release_files(FakeHost(tmp_path), params(server), HttpOpener(), effects=True)
+        fetch_release_files(FakeHost(tmp_path), params(server), HttpOpener(), check_mode=False)
 
 
 @pytest.mark.slow

@@ -52,16 +52,21 @@ def params(**given: Any) -> dict[str, Any]:
 def test_pulled_and_pinned_and_then_left_alone(tmp_path: Path) -> None:
     containerd = FakeImageStore()
     host = host_with(tmp_path, containerd)
-    predicted = pull_images(host, params(), effects=False)
+    predicted = pull_images(host, params(), check_mode=True)
     assert containerd.images == {}
-    result = pull_images(host, params(), effects=True)
+    result = pull_images(host, params(), check_mode=False)
     assert result["pulled"] == REFS
     assert (predicted["changed"], predicted["steps"]) == (result["changed"], result["steps"])
     assert containerd.images == dict.fromkeys(REFS, PIN)
     pulls = [argv for argv in host.calls if "pull" in argv]
     assert all(argv[3:7] == ["images", "pull", "--hosts-dir", "/etc/containerd/certs.d"] for argv in pulls)
     host.calls.clear()
-    assert pull_images(host, params(), effects=True) == {"changed": False, "pulled": [], "steps": [], "unavailable": []}
+    assert pull_images(host, params(), check_mode=False) == {
+        "changed": False,
+        "pulled": [],
+        "steps": [],
+        "unavailable": [],
+    }
     assert len(host.calls) == 1
     assert PLANNERS["release_images"](host, params()) == []
 
@@ -69,7 +74,7 @@ def test_pulled_and_pinned_and_then_left_alone(tmp_path: Path) -> None:
 def test_what_is_there_is_only_pinned(tmp_path: Path) -> None:
     containerd = FakeImageStore()
     containerd.images[REFS[0]] = "-"
-    result = pull_images(host_with(tmp_path, containerd), params(), effects=True)
+    result = pull_images(host_with(tmp_path, containerd), params(), check_mode=False)
     assert result["steps"] == [f"pull {REFS[1]}", f"pin {REFS[0]}"]
     assert set(containerd.images.values()) == {PIN}
 
@@ -78,7 +83,7 @@ def test_fault_10_a_dead_registry_names_every_image(tmp_path: Path) -> None:
     containerd = FakeImageStore()
     containerd.gone = set(REFS)
     with pytest.raises(UnreachableError) as caught:
-        pull_images(host_with(tmp_path, containerd), params(), effects=True, sleep=lambda _seconds: None)
+        pull_images(host_with(tmp_path, containerd), params(), check_mode=False, sleep=lambda _seconds: None)
     for ref in REFS:
         assert ref in caught.value.found
     assert "connection refused" in caught.value.found
@@ -99,20 +104,20 @@ def test_a_pull_is_retried_if_that_can_help(tmp_path: Path, errors: list[str], a
         Result(1, "", left.pop(0)) if left else containerd(argv)
     )
     with nullcontext() if pulled else pytest.raises(UnreachableError, match=errors[-1]):
-        pull_images(host, params(refs=REFS[:1]), effects=True, sleep=lambda _seconds: None)
+        pull_images(host, params(refs=REFS[:1]), check_mode=False, sleep=lambda _seconds: None)
     assert sum("pull" in argv for argv in host.calls) == attempts
 
 
 def test_no_containerd(tmp_path: Path) -> None:
     with pytest.raises(CommandError, match="could not list its images"):
-        pull_images(FakeHost(tmp_path), params(), effects=True)
-    assert len(pull_images(FakeHost(tmp_path), params(), effects=False)["steps"]) == 2
+        pull_images(FakeHost(tmp_path), params(), check_mode=False)
+    assert len(pull_images(FakeHost(tmp_path), params(), check_mode=True)["steps"]) == 2
 
 
 @pytest.mark.parametrize("ref", ["--all", "a b", "", "x;y"])
 def test_a_reference_that_is_none(tmp_path: Path, ref: str) -> None:
     with pytest.raises(InputError):
-        pull_images(host_with(tmp_path, FakeImageStore()), params(refs=[ref]), effects=True)
+        pull_images(host_with(tmp_path, FakeImageStore()), params(refs=[ref]), check_mode=False)
 
 
 def test_the_module_refuses_with_words() -> None:
@@ -125,6 +130,6 @@ def test_an_optional_image_that_cannot_be_pulled_is_reported_and_changes_nothing
     containerd = FakeImageStore()
     containerd.gone = {REFS[0]}
     host, given = host_with(tmp_path, containerd), params(optional=REFS[:1])
-    first, second = (pull_images(host, given, effects=True, sleep=lambda _seconds: None) for _run in range(2))
+    first, second = (pull_images(host, given, check_mode=False, sleep=lambda _seconds: None) for _run in range(2))
     assert (first["pulled"], first["unavailable"], second["changed"]) == (REFS[1:], REFS[:1], False)
     assert containerd.images == {REFS[1]: PIN}

@@ -62,11 +62,11 @@ def own_files(monkeypatch: pytest.MonkeyPatch) -> None:
     )
 
 
-def bring(host: FakeHost, *, install: bool = True, effects: bool = True, **given: Any) -> dict[str, Any]:
+def bring(host: FakeHost, *, install: bool = True, check_mode: bool = False, **given: Any) -> dict[str, Any]:
     params = {**PARAMS, **given}
-    store = subject.PackageStore(host, Files(host, check_mode=not effects), params["manager"], lambda seconds: None)
+    store = subject.PackageStore(host, Files(host, check_mode=check_mode), params["manager"], lambda seconds: None)
     repository, warnings = store.repository(params, HttpOpener(), params.get("login"))
-    result = subject.install_packages(store, repository, install=install, effects=effects)
+    result = subject.install_packages(store, repository, install=install, check_mode=check_mode)
     return result | ({"warnings": warnings} if warnings else {})
 
 
@@ -103,7 +103,7 @@ def test_a_second_run_runs_nothing(tmp_path: Path) -> None:
 def test_check_mode_predicts_and_writes_nothing(tmp_path: Path) -> None:
     host = debian(tmp_path)
     before = tree(tmp_path)
-    predicted = bring(host, effects=False)
+    predicted = bring(host, check_mode=True)
     assert tree(tmp_path) == before
     assert host.calls == []
     assert predicted == bring(host)

@@ -56,15 +56,15 @@ def test_a_released_bundle_installs_a_control_plane(archive: BundleArchive, tmp_
     cache = BundleCache(archive, str(tmp_path / "cache"))
     role = {"kube_version": VERSION, "roles": ["control_plane"]}
     order = {**role, "dest": DEST, "manifest": archive.text, "urls": []}
-    missing = receive_bundle(host, {**order, "incoming": {}}, effects=True)["missing"]
+    missing = receive_bundle(host, {**order, "incoming": {}}, check_mode=False)["missing"]
     sent = {path: cache.part(path) for path in missing}
-    assert receive_bundle(host, {**order, "incoming": sent}, effects=True)["missing"] == []
+    assert receive_bundle(host, {**order, "incoming": sent}, check_mode=False)["missing"] == []
 
-    install_bundle(host, {**role, "source": DEST, "only": None}, effects=True)
+    install_bundle(host, {**role, "source": DEST, "only": None}, check_mode=False)
     assert host.read_text("/usr/bin/kubelet") == "kubernetes /usr/bin/kubelet"
     assert host.read_text("/opt/cni/bin/bridge") == "bridge"
 
     images = {**role, "source": DEST, "namespace": "k8s.io", "unpack": True, "timeout": 60.0, "ctr": "/usr/bin/ctr"}
-    assert import_images(host, images, effects=True)["imported"] == ["images/node.tar", "images/control-plane.tar"]
+    assert import_images(host, images, check_mode=False)["imported"] == ["images/node.tar", "images/control-plane.tar"]
     assert f"registry.k8s.io/kube-apiserver:v{VERSION}" in containerd.images
-    assert import_images(host, images, effects=True)["steps"] == []
+    assert import_images(host, images, check_mode=False)["steps"] == []

@@ -102,11 +102,11 @@ def plan_of(host: FakeHost, wanted: dict[str, Any], *, check_mode: bool = False)
 def converge(host: FakeHost, wanted: dict[str, Any]) -> dict[str, Any]:
     before = tree(Path(host.root))
     files, predicted = plan_of(host, wanted, check_mode=True)
-    apply_plan(host, files, predicted, 5, effects=False)
+    apply_plan(host, files, predicted, 5, check_mode=True)
     assert tree(Path(host.root)) == before, "check mode leaves no trace"
     files, plan = plan_of(host, wanted)
     files.validate(plan.files)
-    apply_plan(host, files, plan, 5, effects=True)
+    apply_plan(host, files, plan, 5, check_mode=False)
     assert plan.result() == predicted.result(), "check == real"
     again = plan_of(host, wanted)[1].result()
     assert (again["changed"], again["steps"], again["diff"]) == (False, [], []), "second run == zero steps"
@@ -189,7 +189,7 @@ def test_a_killed_run_is_finished_by_the_next(host: FakeHost, monkeypatch: pytes
         files, plan = plan_of(host, wanted)
         steps = plan.steps()
         try:
-            apply_plan(host, files, plan, 5, effects=True)
+            apply_plan(host, files, plan, 5, check_mode=False)
         except KeyboardInterrupt:
             assert killed_at < 5
     host.programs["systemctl"] = answer
@@ -238,7 +238,7 @@ def test_a_service_user_that_cannot_be_made_stops_the_call(host: FakeHost) -> No
     wanted = params(users=["quorum-no-such-user"], files=[file("/etc/a", content="a")])
     files, plan = plan_of(host, wanted)
     with pytest.raises(KubeadmError, match="no space"):
-        apply_plan(host, files, plan, 5, effects=True)
+        apply_plan(host, files, plan, 5, check_mode=False)
     assert not host.exists("/etc/a")
 
 

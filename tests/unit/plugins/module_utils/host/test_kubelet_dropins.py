@@ -56,7 +56,7 @@ def configure(host: Host, **options: Any) -> list[str]:
     """Returns the changed paths. A second run must change nothing."""
     files = Files(host)
     plan = make_plan(host, files, params(kubelet_config=options))
-    apply_plan(host, files, plan, 1, effects=True)
+    apply_plan(host, files, plan, 1, check_mode=False)
     assert make_plan(host, files, params(kubelet_config=options)).steps() == []
     return plan.files.changed
 

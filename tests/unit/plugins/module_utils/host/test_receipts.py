@@ -29,8 +29,8 @@ def configure(host: FakeHost, digest: str | None = "d1", name: str = "example", 
     )
     files = Files(host)
     host.write("/etc/x", "")
-    apply_plan(host, files, make_plan(host, files, asked), 1.0, effects=True)
-    receipts.store(host, "host_config", asked, effects=True)
+    apply_plan(host, files, make_plan(host, files, asked), 1.0, check_mode=False)
+    receipts.store(host, "host_config", asked, check_mode=False)
     return asked
 
 
@@ -56,7 +56,7 @@ def test_a_package_that_is_gone_takes_the_proof_away(tmp_path: Path) -> None:
 
 def test_check_mode_leaves_none(tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
-    receipts.store(host, "host_config", {"receipt": {"name": "example", "digest": "d"}}, effects=False)
+    receipts.store(host, "host_config", {"receipt": {"name": "example", "digest": "d"}}, check_mode=True)
     assert not host.names(receipts.FOLDER)
 
 
@@ -87,10 +87,10 @@ def test_a_bundle_is_proven_by_its_own_comparison(tmp_path: Path) -> None:
     write_bundle(host)
     asked = {"source": SOURCE, "kube_version": "1.36.3", "roles": ["worker"], "only": None}
     receipt = {"receipt": {"name": "bundle", "digest": "d2"}}
-    receipts.store(host, "bundle_files", {**asked, **receipt}, effects=True)
+    receipts.store(host, "bundle_files", {**asked, **receipt}, check_mode=False)
     assert receipts.proven(host, PLANNERS) == {}, "nothing is installed yet"
 
-    install_bundle(host, asked, effects=True)
+    install_bundle(host, asked, check_mode=False)
     assert receipts.proven(host, PLANNERS) == {"bundle": {"digest": "d2", "inputs": ""}}
     os.unlink(host.real("/usr/bin/kubelet"))
     assert receipts.proven(host, PLANNERS) == {}

@@ -38,17 +38,17 @@ def host(tmp_path: Path) -> FakeHost:
     return found
 
 
-def converge(host: FakeHost, *, effects: bool = True, **given: Any) -> list[str]:
-    files = Files(host, check_mode=not effects)
+def converge(host: FakeHost, *, check_mode: bool = False, **given: Any) -> list[str]:
+    files = Files(host, check_mode=check_mode)
     plan = make_plan(host, files, params(**given))
-    apply_plan(host, files, plan, 5, effects=effects)
+    apply_plan(host, files, plan, 5, check_mode=check_mode)
     return plan.steps()
 
 
 def test_a_registry_that_left_the_inventory_is_removed(host: FakeHost, tmp_path: Path) -> None:
     before = tree(tmp_path)
     assert converge(host) == []
-    predicted = converge(host, prune=["registry_mirrors"], effects=False)
+    predicted = converge(host, prune=["registry_mirrors"], check_mode=True)
     assert tree(tmp_path) == before
     assert converge(host, prune=["registry_mirrors"]) == predicted
     assert host.names(CERTS_D) == []

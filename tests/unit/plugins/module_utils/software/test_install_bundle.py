@@ -156,7 +156,7 @@ def test_sources_are_read_once(tmp_path: Path) -> None:
         subject.verify_sources(memory, SOURCE, expected)
 
 
-def install_runc(host: FakeHost, only: list[str] | None, *, effects: bool = True) -> list[str]:
+def install_runc(host: FakeHost, only: list[str] | None, *, check_mode: bool = False) -> list[str]:
     manifest = write_bundle(host)
     host.write(f"{SOURCE}/bin/runc", b"new")
     manifest["files"].append(
@@ -164,7 +164,7 @@ def install_runc(host: FakeHost, only: list[str] | None, *, effects: bool = True
     )
     host.write(f"{SOURCE}/manifest.json", json.dumps(manifest))
     params = {"source": SOURCE, "kube_version": "1.36.3", "roles": ["worker"], "only": only}
-    return list(subject.install_bundle(host, params, effects=effects)["steps"])
+    return list(subject.install_bundle(host, params, check_mode=check_mode)["steps"])
 
 
 @pytest.mark.parametrize("folder", ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin"])
@@ -173,7 +173,7 @@ def test_an_upgrade_of_runc_links_the_copy_that_containerd_would_find_first(tmp_
     old = host.write(f"{folder}/runc", b"old")
     (tmp_path / "usr/bin").mkdir()
     Path(host.real(subject.RUNC)).symlink_to(old)
-    planned = install_runc(host, ["runc"], effects=False)
+    planned = install_runc(host, ["runc"], check_mode=True)
     assert old.read_bytes() == b"old"
     assert install_runc(host, ["runc"]) == planned
     assert (os.readlink(old), host.read_bytes(subject.RUNC)) == (subject.RUNC, b"new")

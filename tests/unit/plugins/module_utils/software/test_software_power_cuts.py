@@ -33,7 +33,7 @@ def test_a_binary_is_always_old_or_new_and_its_version_is_on_disk(tmp_path: Path
     host = FakeHost(tmp_path)
     write_bundle(host)
     host.write("/usr/bin/kubelet", "old")
-    cuts = PowerCuts(tmp_path, lambda: install_bundle(host, INSTALL, effects=True))
+    cuts = PowerCuts(tmp_path, lambda: install_bundle(host, INSTALL, check_mode=False))
     assert {disk.read("usr/bin/kubelet") for disk in cuts.during} == {"old", host.read_text("/usr/bin/kubelet")}
     for path in ("/usr/bin/kubelet", BUNDLE_STATE):
         assert {disk.read(path[1:]) for disk in cuts.after} == {host.read_text(path)}
@@ -45,7 +45,9 @@ def test_a_download_is_on_disk_before_the_manifest_lists_it(tmp_path: Path) -> N
         row = {"path": "runc", "urls": [server.url("/runc")], "sha256": sha(b"runc"), "install": "/usr/bin/runc"}
         row |= {"component": "runc", "version": "1.5.2", "roles": ["worker"]}
         params = {"files": [row], "dest": "/release", "kube_version": "1.36.3", "arch": "amd64"}
-        cuts = PowerCuts(tmp_path, lambda: fetch_release_files(FakeHost(tmp_path), params, HttpOpener(), effects=True))
+        cuts = PowerCuts(
+            tmp_path, lambda: fetch_release_files(FakeHost(tmp_path), params, HttpOpener(), check_mode=False)
+        )
     assert {disk.read("release/runc") for disk in cuts.during} == {None, "runc"}
     assert {disk.read("release/runc") for disk in cuts.during if disk.exists("release/manifest.json")} == {"runc"}
 
@@ -91,8 +93,8 @@ def test_a_real_binary_that_was_cut_short(tmp_path: Path, size: int | None, prob
 def test_a_damaged_binary_is_named_until_it_is_installed_again(tmp_path: Path) -> None:
     host = FakeHost(tmp_path)
     write_bundle(host)
-    install_bundle(host, INSTALL, effects=True)
+    install_bundle(host, INSTALL, check_mode=False)
     host.write("/usr/bin/kubelet", bytes(100))
     assert read_damaged_software(host, images=True) == {"/usr/bin/kubelet": "filled with NUL bytes"}
-    install_bundle(host, INSTALL, effects=True)
+    install_bundle(host, INSTALL, check_mode=False)
     assert read_damaged_software(host, images=True) == {}
