@@ -65,7 +65,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import
 RESTORE_STEP = "Restore it from another control plane or a backup. Secrets cannot be read without its keys"
 
 
-def ensure(path: str, effects: bool) -> bool:
+def ensure(path: str, *, check_mode: bool) -> bool:
     """Create the file if missing and return whether it was. A file that does not encrypt Secrets is an error."""
     host = KubeadmHost()
     if host.exists(path):
@@ -84,7 +84,7 @@ def ensure(path: str, effects: bool) -> bool:
             found=f"{API_MANIFEST} refers to it",
             next_step=RESTORE_STEP,
         )
-    if effects:
+    if not check_mode:
         make_folders(os.path.dirname(path), 0o700)
         host.write(path, new_configuration(secrets.token_bytes), 0o600)
     return True
@@ -99,7 +99,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     try:
-        changed = ensure(module.params["path"], effects=not module.check_mode)
+        changed = ensure(module.params["path"], check_mode=module.check_mode)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     diff = {"before": "", "after": "(secret: a new key)\n" if changed else ""}

@@ -105,7 +105,7 @@ def execute(host: EnablingHost, params: dict[str, Any]) -> dict[str, Any]:
     if state == "queried":
         return query(host)
     if state in ("checked", "stored"):
-        api = open_api({"kubeconfig": ADMIN_CONF, "endpoints": [], "timeout": API_SECONDS}, not host.effects)
+        api = open_api({"kubeconfig": ADMIN_CONF, "endpoints": [], "timeout": API_SECONDS}, dry_run=host.check_mode)
         return {"changed": host.store(api) and state == "stored"}
     if state == DECRYPTING:
         source = decode_config(params["source_b64"], enabling=True) if params["source_b64"] else None
@@ -113,11 +113,11 @@ def execute(host: EnablingHost, params: dict[str, Any]) -> dict[str, Any]:
     return {"changed": host.finish() if state == "finished" else host.encrypt()}
 
 
-def run(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
+def run(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     """Even a query waits for the host's lock, because the restart of a killed run may still be in progress."""
-    effects = effects and params["state"] != "checked"
-    host = EnablingHost(StaticPodRunner(StaticPodHost(), params["timeout"]), effects=effects)
-    if not effects:
+    check_mode = check_mode or params["state"] == "checked"
+    host = EnablingHost(StaticPodRunner(StaticPodHost(), params["timeout"]), check_mode=check_mode)
+    if check_mode:
         return execute(host, params)
     with operation(params["timeout"]):
         return execute(host, params)
@@ -137,7 +137,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     try:
-        module.exit_json(**run(module.params, effects=not module.check_mode))
+        module.exit_json(**run(module.params, check_mode=module.check_mode))
     except KubeadmError as exc:
         module.fail_json(**exc.result())
 

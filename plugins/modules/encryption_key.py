@@ -163,7 +163,7 @@ def require_droppable(config: EncryptionConfig, params: dict[str, Any]) -> list[
     return dropped
 
 
-def run(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
+def run(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     path = params["path"]
     if params["state"] == "queried":
         encryption_host.require_in_use(path, StaticPodHost().manifests().get(API, ""))
@@ -173,9 +173,9 @@ def run(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
         dropped = require_droppable(config, params)
         text = config.text(params["keys"], new_secrets(config, params))
         config = parse(load_yaml(text), path)
-        if effects:
+        if not check_mode:
             encryption_host.remove_leftovers(path)
-        if effects and config.keys != before:
+        if not check_mode and config.keys != before:
             kept = encryption_host.archive_config(path, time.time()) if dropped else ""
             KubeadmHost().write(path, text, 0o600)
     running = encryption_host.read_loaded_config(path)
@@ -205,7 +205,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     try:
-        module.exit_json(**run(module.params, effects=not module.check_mode))
+        module.exit_json(**run(module.params, check_mode=module.check_mode))
     except KubeadmError as exc:
         module.fail_json(**exc.result())
 

@@ -61,7 +61,7 @@ def main() -> None:
     timeout = module.params["timeout"]
     try:
         if module.check_mode:
-            plan = guard_member(Host(), StaticPodHost(), effects=False)
+            plan = guard_member(Host(), StaticPodHost(), check_mode=True)
         else:
             with operation(timeout):
                 plan = guard_and_watch(Host(), StaticPodRunner(StaticPodHost(), timeout))

@@ -233,11 +233,11 @@ def execute(module: AnsibleModule, host: StagedHost) -> dict[str, object]:
 
 def write_files(module: AnsibleModule, host: StagedHost) -> list[str]:
     """The files come first, because a patch may refer to a value in one of them."""
-    documents, effects = module.params["config"], not module.check_mode
+    documents, check_mode = module.params["config"], module.check_mode
     files = [file for packed in module.params.get("files_b64") or () for file in unpack(packed)]
-    steps = write_host_files(host, files, own_identity(documents), effects=effects)
+    steps = write_host_files(host, files, own_identity(documents), check_mode=check_mode)
     manifests = StaticPodHost().manifests() if files_in(documents) else {}
-    if documents and (effects or not steps) and Patches(host, documents, manifests).store(effects=effects):
+    if documents and (not check_mode or not steps) and Patches(host, documents, manifests).store(check_mode=check_mode):
         steps.append("store the patches of the static pods")
     return steps
 
@@ -288,7 +288,7 @@ def run_node_action(module: AnsibleModule, host: StagedHost) -> tuple[KubeadmPla
         wait_for_new_etcd(host, params["config"], params["timeout"])
     steps += plan.steps()
     if plan.action in ("init", "join"):
-        steps += guard_member(host, StaticPodHost(), effects=not module.check_mode).steps()
+        steps += guard_member(host, StaticPodHost(), check_mode=module.check_mode).steps()
     return plan, steps, output
 
 

@@ -96,37 +96,37 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.move.rewrite import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.move.switch import AddressSwitch
 
 
-def note(pods: StaticPodHost, move: Move, *, effects: bool) -> bool:
+def note(pods: StaticPodHost, move: Move, *, check_mode: bool) -> bool:
     manifest = pods.manifests().get(ETCD, "")
     moved = moved_peer(manifest, move)
-    if effects and moved != manifest:
+    if not check_mode and moved != manifest:
         pods.write_manifest(ETCD, moved)
     return moved != manifest
 
 
-def execute(params: dict[str, Any], lock: int | None, *, effects: bool) -> dict[str, Any]:
+def execute(params: dict[str, Any], lock: int | None, *, check_mode: bool) -> dict[str, Any]:
     state, pods = params["state"], StaticPodHost()
     if state == "noted":
-        return {"changed": note(pods, Move.between(params["old"], params["addresses"]), effects=effects)}
+        return {"changed": note(pods, Move.between(params["old"], params["addresses"]), check_mode=check_mode)}
     host = MoveHost(MoveSettings(params["name"], params["config"], params["etcd_endpoints"], params["timeout"]), lock)
     if state == "finished":
-        return {"changed": host.forget(effects=effects)}
+        return {"changed": host.forget(check_mode=check_mode)}
     move = host.move_to(params["addresses"])
     if state in ("started", "recreated"):
-        return {"changed": host.record(move, recreated=state == "recreated", effects=effects)}
+        return {"changed": host.record(move, recreated=state == "recreated", check_mode=check_mode)}
     switch = AddressSwitch(host, StaticPodRunner(pods, params["timeout"]), alone=len(params["etcd_endpoints"]) <= 1)
     if state == "queried":
         return {"changed": False, "status": host.status(switch, move)}
-    steps = switch.run(move, effects=effects)
+    steps = switch.run(move, check_mode=check_mode)
     return {"changed": bool(steps), "steps": steps}
 
 
-def run(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
+def run(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     """Even a query waits for the host's lock, because the restart of a killed run may still be in progress."""
-    if not effects:
-        return execute(params, None, effects=False)
+    if check_mode:
+        return execute(params, None, check_mode=True)
     with operation(params["timeout"]) as lock:
-        return execute(params, lock, effects=True)
+        return execute(params, lock, check_mode=False)
 
 
 def main() -> None:
@@ -147,7 +147,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     try:
-        module.exit_json(**run(module.params, effects=not module.check_mode))
+        module.exit_json(**run(module.params, check_mode=module.check_mode))
     except KubeadmError as exc:
         module.fail_json(**exc.result())
 

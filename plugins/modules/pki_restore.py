@@ -99,15 +99,15 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.restore.pki_archive
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.cluster_ca import fingerprint
 
 
-def run(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
+def run(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     path, host = check_path(params["archive"]), KubeadmHost()
     archived = without_rotation(read_archive(path, etcd_ca=params["etcd_ca"]))
     archived = {name: params["extended_cas"].get(name, text) for name, text in archived.items()}
     files = with_retired_keys(archived, params["retired_keys"], path)
     check_archive(files, host, path, etcd_ca=params["etcd_ca"])
     names = missing_files(files, host)
-    others = write_host_files(host, listed_files(path, params.get("paths") or ()), (), effects=effects)
-    if effects:
+    others = write_host_files(host, listed_files(path, params.get("paths") or ()), (), check_mode=check_mode)
+    if not check_mode:
         write_files(files, host, names)
     ca = fingerprint(files[KEY_PAIRS[0][0]].encode())
     return {"changed": bool(names or others), "written": names, "ca": ca, "encryption": ENCRYPTION_CONFIG in files}
@@ -127,9 +127,9 @@ def main() -> None:
     )
     try:
         if module.check_mode:
-            module.exit_json(**run(module.params, effects=False))
+            module.exit_json(**run(module.params, check_mode=True))
         with operation(module.params["wait_seconds"]):
-            result = run(module.params, effects=True)
+            result = run(module.params, check_mode=False)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(**result)

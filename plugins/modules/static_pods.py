@@ -186,14 +186,14 @@ def renew_certificates(host: KubeadmHost, kubeadm: str, documents: list[dict[str
 def execute(module: AnsibleModule, host: KubeadmHost) -> dict[str, Any]:
     params, pods = module.params, StaticPodHost()
     # Add the guard first, so that a rollback also restores a guarded manifest.
-    guard = guard_member(host, pods, effects=not module.check_mode)
+    guard = guard_member(host, pods, check_mode=module.check_mode)
     current = pods.manifests()
     # A call that was interrupted at the very end has left only its marker.
     resumed = bool(pods.saved_manifests()) or (read_marker(host) or {}).get("action") == ACTION
     generated = pods.generate_manifests(params["kubeadm"], params["config"], KUBEADM_SECONDS)
     known = {**pods.saved_manifests(), **current}
     desired = with_member_flags(generated, known)
-    copied = take_over(Host(), known.get(API, ""), desired.get(API, ""), effects=not module.check_mode)
+    copied = take_over(Host(), known.get(API, ""), desired.get(API, ""), check_mode=module.check_mode)
     given, patches = params.get("files"), Patches(Host(), params["config"], known)
     files = ComponentFileUpdate(
         Host(), None if given is None else decode({one["path"]: one["secret_b64"] for one in given})
@@ -213,7 +213,7 @@ def execute(module: AnsibleModule, host: KubeadmHost) -> dict[str, Any]:
         with marked(partial(write_marker, host, ACTION, time.time()), partial(remove_marker, host)):
             runner.run(plan, while_stopped, files.restore)
         seconds = runner.seconds
-    patches.store(effects=not module.check_mode)
+    patches.store(check_mode=module.check_mode)
     components = plan.start
     return {
         "changed": bool(components or guard.after),

@@ -115,27 +115,27 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods
 )
 
 
-def execute(params: dict[str, Any], *, dry_run: bool) -> dict[str, Any]:
+def execute(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     pods, names = StaticPodHost(), params["components"]
     status = read_status(pods)
     steps: list[str] = []
     if params["state"] == "stopped":
         steps = stop_steps(status, names)
         # This also fences the pods that an interrupted restart has already stopped.
-        if not dry_run and (steps or status.saved_manifests):
+        if not check_mode and (steps or status.saved_manifests):
             record_hold(Host(), temporary=params["temporary"])
-        if not dry_run and steps:
+        if not check_mode and steps:
             stop_pods(StaticPodRunner(pods, params["timeout"]), names, graceful=params["graceful"])
     elif params["state"] == "recovered":
-        steps = recover(Host(), StaticPodRunner(pods, params["timeout"]), effects=not dry_run)
+        steps = recover(Host(), StaticPodRunner(pods, params["timeout"]), check_mode=check_mode)
     elif params["state"] == "started":
         external = "etcd" not in {**status.manifests, **status.saved_manifests}
         names = [name for name in names if not (external and name == "etcd")]
         require_manifests(status, names, MANIFESTS)
         steps = start_steps(status, names)
-        if not dry_run and status.saved_manifests:
+        if not check_mode and status.saved_manifests:
             start_pods(StaticPodRunner(pods, params["timeout"]), names, wait=params["wait"])
-    after = status if dry_run else read_status(pods)
+    after = status if check_mode else read_status(pods)
     return {"changed": bool(steps), "steps": steps, **after.facts()}
 
 
@@ -159,9 +159,9 @@ def main() -> None:
     params = module.params
     try:
         if module.check_mode or params["state"] == "queried":
-            module.exit_json(**execute(params, dry_run=True))
+            module.exit_json(**execute(params, check_mode=True))
         with operation(params["timeout"]):
-            result = execute(params, dry_run=False)
+            result = execute(params, check_mode=False)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(**result)

@@ -209,7 +209,7 @@ class Machine(Files):
         """static_pods_hold with `state: recovered`, and the service that does the same at boot."""
         clock = FakeClock()
         runner = StaticPodRunner(self, 0, clock.now, lambda _seconds: clock.sleep(START_SECONDS))
-        return recover(self, runner, effects=True, certificates=ModelCertificateFiles(self, []))
+        return recover(self, runner, check_mode=False, certificates=ModelCertificateFiles(self, []))
 
     def pod(self, component: str) -> Pod | None:
         text = self.files.get(f"{STATIC_PODS}/{component}.yaml")

@@ -42,10 +42,10 @@ def _loaded(path: str) -> EncryptionConfig | None:
 
 @dataclass
 class EnablingHost:
-    """One control plane. With effects=False, every step only reports whether it would change something."""
+    """One control plane. In check mode, every step only reports whether it would change something."""
 
     runner: StaticPodRunner
-    effects: bool = True
+    check_mode: bool = False
     path: str = ENCRYPTION_CONFIG
     marker: str = ENCRYPTION_MARKER
     loaded: Callable[[str], EncryptionConfig | None] = _loaded
@@ -105,7 +105,7 @@ class EnablingHost:
                 next_step="Compare the files of all control planes. Keep the keys that the values in etcd need",
             )
         config = own or source or parse(load_yaml(new_configuration(secrets.token_bytes)), self.path)
-        if self.effects:
+        if not self.check_mode:
             make_folders(os.path.dirname(self.path), 0o700)
             write_file(self.marker, f"{Playbook('enable_encryption')} has not finished.\n", 0o600)
             self._restart(config.switched(encrypts=False))
@@ -123,7 +123,7 @@ class EnablingHost:
                 found=mode,
                 next_step=NextStep("Run it again to continue: ", Playbook("enable_encryption")),
             )
-        if self.effects:
+        if not self.check_mode:
             self._restart(config.switched(encrypts=True))
         return True
 
@@ -146,7 +146,7 @@ class EnablingHost:
         pods = self.runner.pods
         used = flag({**pods.saved_manifests(), **pods.manifests()}.get(API, ""), FLAG)
         # In check mode, the manifest does not have the flag yet.
-        if used != ENCRYPTION_CONFIG and (used or self.effects):
+        if used != ENCRYPTION_CONFIG and (used or not self.check_mode):
             return False
         stored = api.get(KUBEADM_CONFIG)
         before = str(stored["data"]["ClusterConfiguration"])
@@ -160,6 +160,6 @@ class EnablingHost:
     def finish(self) -> bool:
         """Remove the marker that makes preflight report an unfinished run."""
         marked = os.path.exists(self.marker)
-        if marked and self.effects:
+        if marked and not self.check_mode:
             remove(self.marker)
         return marked

@@ -60,7 +60,7 @@ def require_in_use(path: str, manifest: str) -> None:
         raise RefusedError("The API server has a custom encryption configuration", where=used, next_step=TAKE_OVER)
 
 
-def take_over(host: Host, current: str, desired: str, *, effects: bool) -> list[str]:
+def take_over(host: Host, current: str, desired: str, *, check_mode: bool) -> list[str]:
     """Copy a custom configuration to the collection's path if the new manifest moves there. Returns the steps."""
     source, target = (flag_file(manifest, "encryption-provider-config") for manifest in (current, desired))
     if target != ENCRYPTION_CONFIG or source in ("", target):
@@ -73,7 +73,7 @@ def take_over(host: Host, current: str, desired: str, *, effects: bool) -> list[
             found="it cannot be read" if content is None else f"{target} exists with other content",
             next_step=f"Make {target} a copy of the file that the API server uses. Keep any other keys elsewhere",
         )
-    if effects and existing is None:
+    if not check_mode and existing is None:
         make_folders(host.real(os.path.dirname(target)), 0o700)
         write_file(host.real(target), content)
     return [f"copy {source} to {target}"] if existing is None else []

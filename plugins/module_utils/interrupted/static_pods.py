@@ -30,7 +30,7 @@ def restore_files(host: Host, certificates: CertificateFiles | None = None) -> N
 
 
 def recover(
-    host: Host, runner: StaticPodRunner, *, effects: bool, certificates: CertificateFiles | None = None
+    host: Host, runner: StaticPodRunner, *, check_mode: bool, certificates: CertificateFiles | None = None
 ) -> list[str]:
     """Returns the steps. The caller holds the host's lock, so the restart is no longer running.
 
@@ -38,7 +38,7 @@ def recover(
     """
     if read_stopped_pods(host, read_unfinished(host)).cause != RESTART:
         return []
-    if not effects:
+    if check_mode:
         return ["end the interrupted restart of the static pods"]
     return StaticPodRecovery(runner, partial(restore_files, host, certificates), partial(restart_kubelet, host)).run()
 
@@ -46,7 +46,7 @@ def recover(
 def main() -> int:
     try:
         with operation(BOOT_SECONDS):
-            steps = recover(Host(), StaticPodRunner(StaticPodHost(), BOOT_SECONDS), effects=True)
+            steps = recover(Host(), StaticPodRunner(StaticPodHost(), BOOT_SECONDS), check_mode=False)
     except (KubeadmError, OSError) as exc:
         sys.stderr.write(f"{exc}\n")
         return 1

@@ -135,7 +135,7 @@ def _write(host: Host, file: HostFile, content: bytes) -> None:
         sync_path(real)
 
 
-def write_host_files(host: Host, files: Iterable[HostFile], own: Sequence[str], *, effects: bool) -> list[str]:
+def write_host_files(host: Host, files: Iterable[HostFile], own: Sequence[str], *, check_mode: bool) -> list[str]:
     """Returns the steps. A later file replaces an earlier one with its path. own: this host's name and address."""
     by_path: Mapping[str, HostFile] = {file.path: file for file in files}
     steps = []
@@ -146,7 +146,7 @@ def write_host_files(host: Host, files: Iterable[HostFile], own: Sequence[str], 
             continue
         steps.append(f"write {file.path}")
         try:
-            if effects:
+            if not check_mode:
                 _write(host, file, content)
         except OSError as exc:
             step = NextStep("Check the path, and the disk's free space and mount options, ", THEN_RERUN)

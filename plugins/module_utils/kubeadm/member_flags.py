@@ -57,13 +57,13 @@ def plan_guard(manifest: str, process: EtcdProcess | None) -> GuardPlan:
     )
 
 
-def guard_member(host: Host, pods: StaticPodIo, *, effects: bool) -> GuardPlan:
+def guard_member(host: Host, pods: StaticPodIo, *, check_mode: bool) -> GuardPlan:
     """Guard this host's member, unless there is none or its init or join has not finished."""
     manifest = host.read_text(MANIFEST)
     if manifest is None or (read_marker(host) or {}).get("action") in FIRST_START_ACTIONS:
         return GuardPlan()
     plan = plan_guard(manifest, find_process(host, manifest))
-    if effects and plan.after:
+    if not check_mode and plan.after:
         pods.write_manifest(ETCD, plan.after)
     return plan
 
@@ -72,7 +72,7 @@ def guard_and_watch(host: Host, runner: StaticPodRunner) -> GuardPlan:
     """Guard the member. If it was healthy, confirm that it still is before the next host is changed."""
     manifest = host.read_text(MANIFEST)
     was_healthy = manifest is not None and not runner.pods.health_problem(ETCD, manifest)
-    plan = guard_member(host, runner.pods, effects=True)
+    plan = guard_member(host, runner.pods, check_mode=False)
     if plan.after and was_healthy:
         runner.sleep(WATCH_SECONDS)
         runner.wait_until_healthy({ETCD: plan.after})

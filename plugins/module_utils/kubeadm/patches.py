@@ -147,14 +147,14 @@ class Patches:
         for name, text in self._files.items():
             write_file(f"{folder}/{name}", text)
 
-    def store(self, *, effects: bool = True) -> bool:
+    def store(self, *, check_mode: bool = False) -> bool:
         """Make DIRECTORY hold exactly these files. Returns whether it differed."""
         host = self._host
         current = {name: host.read_text(f"{DIRECTORY}/{name}") for name in host.names(DIRECTORY)}
-        if effects and self._kept:
+        if not check_mode and self._kept:
             make_folders(host.real(os.path.dirname(KEPT_FILE)))
             write_file(host.real(KEPT_FILE), json.dumps(self._kept, sort_keys=True))
-        if effects and current != self._files:
+        if not check_mode and current != self._files:
             self.write_to(host.real(DIRECTORY))
             for name in set(current) - set(self._files):
                 remove(host.real(f"{DIRECTORY}/{name}"))

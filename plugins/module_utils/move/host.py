@@ -162,19 +162,19 @@ class MoveHost:
     def move_to(self, addresses: Sequence[str]) -> Move:
         return Move.between([*kubelet_addresses(self), *self.recorded()], addresses)
 
-    def record(self, move: Move, *, recreated: bool, effects: bool) -> bool:
+    def record(self, move: Move, *, recreated: bool, check_mode: bool) -> bool:
         """The new addresses are included, so that the operator can reverse an unfinished move."""
         pods = move.new if recreated or self.recorded("pods") == move.new else ()
         text = json.dumps({"addresses": [*move.old, *move.new], "pods": pods}) + "\n"
         changes = text != self.read(RECORD)
-        if changes and effects:
+        if changes and not check_mode:
             make_folders(os.path.dirname(RECORD))
             write_file(RECORD, text, 0o644)
         return changes
 
-    def forget(self, *, effects: bool) -> bool:
+    def forget(self, *, check_mode: bool) -> bool:
         exists = self._host.exists(RECORD)
-        if effects:
+        if not check_mode:
             self._host.remove(RECORD)
         return exists
 

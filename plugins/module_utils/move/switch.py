@@ -102,13 +102,13 @@ class AddressSwitch:
             issued |= self.io.issue(phase, move.new[0], certificate_names(self.io.certificate_names(phase), move, kept))
         return issued
 
-    def run(self, move: Move, *, effects: bool) -> list[str]:
+    def run(self, move: Move, *, check_mode: bool) -> list[str]:
         """Returns the steps. A dry run also issues the certificates, to prove that this will work."""
         restarts = self.needs_restart(move)
         files = {**(self.certificates(move) if restarts else {}), **self.files(move)}
         desired = {name: moved_manifest(text, move) for name, text in self.manifests().items()}
         steps = [f"write {path}" for path in files] + [f"restart {name}" for name in desired if restarts]
-        if not effects:
+        if check_mode:
             return steps
         if desired:
             self.io.set_local_routes(move)

@@ -139,7 +139,7 @@ def _init(run: Run, machine: Machine) -> None:
         files[config.ENCRYPTION_CONFIG] = new_configuration(os.urandom)
     machine.put(files, "write the components' files")
     service.kubeadm(machine, "init", run.documents(machine.name))
-    guard_member(machine, machine, effects=True)
+    guard_member(machine, machine, check_mode=False)
     if not run.world.store.nodes.keys() - {machine.name} and (keys := machine.encryption_keys()) and keys.encrypts:
         run.world.update("write the first Secret", secrets_key=keys.keys[0].name)
 
@@ -155,7 +155,7 @@ def _join(run: Run, machine: Machine, *, control_plane: bool) -> None:
     node = config.node_inputs({"name": machine.name, "address": machine.address})
     documents = config.join_documents(node_endpoint(run.variables), "sha256:", node, control_plane=control_plane)
     service.kubeadm(machine, "join", documents)
-    guard_member(machine, machine, effects=True)
+    guard_member(machine, machine, check_mode=False)
 
 
 def _join_control_plane(run: Run, machine: Machine) -> None:
@@ -218,7 +218,7 @@ def apply(
 ) -> None:
     """The phases of site.yml after the preparation. restore_cluster adds the two steps."""
     for machine in run.play("kube_site_etcd_guard"):
-        guard_member(machine, machine, effects=True)
+        guard_member(machine, machine, check_mode=False)
     for machine in run.play("kube_site_etcd_sweep"):
         _remove_orphans(run, machine)
     _start_cluster(run, restore)

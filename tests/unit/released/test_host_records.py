@@ -94,7 +94,7 @@ def test_a_move_knows_the_old_address_that_only_its_record_has(tmp_path: Path, m
     steps = move_host.MoveHost(move_host.MoveSettings("w1", [], [], 0))
     move = steps.move_to(["10.0.0.121"])
     assert (move.old, steps.recorded("pods")) == (("10.0.0.2",), ("10.0.0.121",))
-    assert not steps.record(move, recreated=False, effects=False)
+    assert not steps.record(move, recreated=False, check_mode=True)
     assert steps.move_to(["10.0.0.2"]).old == ("10.0.0.121",)
 
 
@@ -114,7 +114,7 @@ def test_the_pods_of_an_interrupted_restart_start_and_fenced_ones_do_not(
     host, pods = stopped_control_plane(name, tmp_path)
     saved = pods.saved_manifests()
     assert (len(saved), is_fenced(host)) == (4, not starts)
-    recover(host, StaticPodRunner(pods, 60, pods.clock.now, pods.clock.sleep), effects=True)
+    recover(host, StaticPodRunner(pods, 60, pods.clock.now, pods.clock.sleep), check_mode=False)
     assert (pods.running, pods.aside) == ((saved, {}) if starts else ({}, saved))
 
 

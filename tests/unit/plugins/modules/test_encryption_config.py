@@ -68,7 +68,7 @@ def test_a_missing_key_that_an_api_server_may_have_used_is_not_replaced(
     manifest.write_text(f"- --encryption-provider-config={path}\n")
     monkeypatch.setattr(encryption_config, "API_MANIFEST", str(manifest))
     with pytest.raises(InputError, match="may have used its keys"):
-        encryption_config.ensure(str(path), effects=True)
+        encryption_config.ensure(str(path), check_mode=False)
     assert not path.exists()
 
 

@@ -106,9 +106,15 @@ class Pods(FakeStaticPods):
         self.tick()
         super().write_manifest(component, text)
 
-    def host(self, *, effects: bool = True) -> EnablingHost:
+    def host(self, *, check_mode: bool = False) -> EnablingHost:
         runner = StaticPodRunner(self, 0)
-        return EnablingHost(runner, effects, str(self.path), f"{self.path.parent}/enabling", lambda _path: self.loaded)
+        return EnablingHost(
+            runner,
+            check_mode=check_mode,
+            path=str(self.path),
+            marker=f"{self.path.parent}/enabling",
+            loaded=lambda _path: self.loaded,
+        )
 
 
 class Cluster:
@@ -174,7 +180,7 @@ def test_a_run_that_is_killed_anywhere_is_finished_by_the_next(tmp_path: Path, k
 
 def test_check_mode_changes_nothing(tmp_path: Path) -> None:
     pods = Cluster(tmp_path).pods["cp1"]
-    assert pods.host(effects=False).decrypt(None)
+    assert pods.host(check_mode=True).decrypt(None)
     assert (pods.files, list(tmp_path.iterdir())) == ({API: PLAIN_MANIFEST}, [])
 
 

@@ -72,8 +72,8 @@ def test_a_joining_control_plane_gets_what_the_static_pods_use(tmp_path: Path) -
     volumes = ["/data/audit/", "/data/audit/events", "/srv/keys"]
     assert copied_paths(seed, volumes) == ["/data/audit/", "/srv/keys"]
     files = host_files.unpack(host_files.pack(host_files.read_host_files(seed)))
-    planned = host_files.write_host_files(new, files, ("cp3", "10.0.0.23"), effects=False)
-    assert host_files.write_host_files(new, files, ("cp3", "10.0.0.23"), effects=True) == planned
+    planned = host_files.write_host_files(new, files, ("cp3", "10.0.0.23"), check_mode=True)
+    assert host_files.write_host_files(new, files, ("cp3", "10.0.0.23"), check_mode=False) == planned
     written = {str(path)[len(new.root) :]: path.read_text() for path in Path(new.root).rglob("*") if path.is_file()}
     assert written == same | {
         f"{MANIFESTS}/kube-vip.yaml": manifest("kube-vip", {"/c": "/etc/kubernetes/admin.conf"}),
@@ -81,7 +81,7 @@ def test_a_joining_control_plane_gets_what_the_static_pods_use(tmp_path: Path) -
     }
     assert (Path(new.real(ENCRYPTION)).stat().st_mode & 0o777, new.exists("/data/audit")) == (0o400, True)
     Path(new.real("/etc/keepalived/conf")).write_text("priority 90")
-    assert host_files.write_host_files(new, files, ("cp3", "10.0.0.23"), effects=True) == []
+    assert host_files.write_host_files(new, files, ("cp3", "10.0.0.23"), check_mode=False) == []
 
 
 @pytest.mark.parametrize("directory", ["/etc/ssl/etcd/ssl", "/etc/etcd/pki"])
@@ -135,12 +135,12 @@ def test_a_custom_encryption_configuration_is_copied_before_it_is_managed(tmp_pa
     with pytest.raises(RefusedError, match="rolling_restart"):
         require_in_use(config.ENCRYPTION_CONFIG, custom)
     host = machine(tmp_path, {ENCRYPTION: "keys"})
-    assert take_over(host, custom, custom, effects=True) == []
-    assert take_over(host, custom, ours, effects=False) == take_over(host, custom, ours, effects=True) != []
+    assert take_over(host, custom, custom, check_mode=False) == []
+    assert take_over(host, custom, ours, check_mode=True) == take_over(host, custom, ours, check_mode=False) != []
     assert host.read_text(config.ENCRYPTION_CONFIG) == "keys"
     machine(tmp_path, {config.ENCRYPTION_CONFIG: "other keys"})
     with pytest.raises(RefusedError, match="other content"):
-        take_over(host, custom, ours, effects=True)
+        take_over(host, custom, ours, check_mode=False)
 
 
 @pytest.mark.parametrize("names", [["key1"], ["key2", "key1"]])

@@ -167,9 +167,9 @@ def test_only_the_pods_of_a_restart_are_started(
     host, pods = host_with(tmp_path, files), interrupted(8, NEW)
     assert stopped(host).cause == cause
     assert f"quorum.kubeadm.{playbook} " in stopped(host).next_step("cp2")
-    assert bool(recover(host, runner(pods), effects=False)) is (cause == "restart")
+    assert bool(recover(host, runner(pods), check_mode=True)) is (cause == "restart")
     assert pods.files == {}
-    recover(host, runner(pods), effects=True)
+    recover(host, runner(pods), check_mode=False)
     assert pods.files == (OLD if cause == "restart" else {})
 
 
@@ -194,7 +194,7 @@ def test_the_saved_files_and_certificates_come_back_and_the_marker_stays(tmp_pat
         SAVED_CERTIFICATES: json.dumps({certificate: "old certificate"}),
     }
     host = host_with(tmp_path, SAVED | UPGRADE | journal | {policy: "new", certificate: "new"})
-    recover(host, runner(interrupted(8, NEW)), effects=True)
+    recover(host, runner(interrupted(8, NEW)), check_mode=False)
     assert (host.read_text(policy), host.read_text(certificate)) == ("old policy", "old certificate")
     assert host.exists(paths.MARKER)
 

@@ -162,9 +162,9 @@ class Machine:
     def recent_log(self, _component: str) -> str:
         return ""
 
-    def move(self, move: Move = MOVE, *, alone: bool = False, effects: bool = True) -> list[str]:
+    def move(self, move: Move = MOVE, *, alone: bool = False, check_mode: bool = False) -> list[str]:
         runner = StaticPodRunner(cast("StaticPodIo", self), 0)
-        return AddressSwitch(cast("Any", self), runner, alone).run(move, effects=effects)
+        return AddressSwitch(cast("Any", self), runner, alone).run(move, check_mode=check_mode)
 
     def is_at(self, address: str) -> bool:
         """The peer certificate is left out, because it may have both addresses."""
@@ -204,7 +204,7 @@ def test_each_family_of_a_dual_stack_node_moves_separately() -> None:
 
 def test_a_second_run_and_a_dry_run_change_nothing() -> None:
     machine = Machine()
-    steps = machine.move(effects=False)
+    steps = machine.move(check_mode=True)
     assert machine.changes == []
     assert machine.move() == steps
     assert machine.is_at(NEW)
