@@ -138,12 +138,12 @@ def read_state(send: AdminSocket, backend: str) -> dict[str, Any]:
         return {"changed": False, "answered": False, "found": str(exc), "servers": {}, "backends_up": 0}
 
 
-def run(params: dict[str, Any], effects: bool) -> dict[str, Any]:
+def run(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     send, backend, state = AdminSocket(params["socket"]), params["backend"], params["state"]
     if state == "queried":
         return read_state(send, backend)
     request = ServerRequest(params["server"], state, backend, params["wait_seconds"], params["close_sessions"])
-    return set_state(send, request, SYSTEM_CLOCK, effects)
+    return set_state(send, request, SYSTEM_CLOCK, check_mode=check_mode)
 
 
 def main() -> None:
@@ -160,7 +160,7 @@ def main() -> None:
         supports_check_mode=True,
     )
     try:
-        module.exit_json(**run(module.params, effects=not module.check_mode))
+        module.exit_json(**run(module.params, check_mode=module.check_mode))
     except KubeadmError as exc:
         module.fail_json(**exc.result())
 

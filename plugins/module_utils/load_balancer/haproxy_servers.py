@@ -163,12 +163,12 @@ class ServerRequest:
         return server.in_service if self.state == "ready" else not server.sessions
 
 
-def set_state(send: SendCommand, request: ServerRequest, clock: polling.Clock, effects: bool) -> dict[str, Any]:
-    """Set the state and wait for it to take effect. Without `effects`, only predict the result."""
+def set_state(send: SendCommand, request: ServerRequest, clock: polling.Clock, *, check_mode: bool) -> dict[str, Any]:
+    """Set the state and wait for it to take effect. In check mode, only predict the result."""
     servers = read_servers(send, request.backend)
     server = request.find(servers)
     changes = not request.is_set(server)
-    if effects:
+    if not check_mode:
         if changes:
             run_command(send, f"set server {request.backend}/{server.name} state {request.admin}", request.backend)
         servers = _wait_for_state(send, request, clock)
@@ -176,7 +176,7 @@ def set_state(send: SendCommand, request: ServerRequest, clock: polling.Clock, e
         servers[server.name] = replace(server, admin=request.admin)
     closes = request.close_sessions and request.state == "drained" and servers[server.name].sessions > 0
     if closes:
-        if effects:
+        if not check_mode:
             _close_sessions(send, request.backend, servers[server.name])
         servers[server.name] = replace(servers[server.name], sessions=0)
     return report(servers, server.name, changes or closes)

@@ -61,8 +61,8 @@ class HAProxy:
             server = self.after.pop(0)
             self.servers[server.name] = server
 
-    def set_state(self, server: str, state: str, wait: float = 5, effects: bool = True) -> dict[str, object]:
-        return set_state(self, ServerRequest(server, state, wait=wait), self.clock, effects)
+    def set_state(self, server: str, state: str, wait: float = 5, *, check_mode: bool = False) -> dict[str, object]:
+        return set_state(self, ServerRequest(server, state, wait=wait), self.clock, check_mode=check_mode)
 
 
 UP = BackendServer("cp1", "UP", "ready", up=True, sessions=2, check="Layer7 check passed")
@@ -96,27 +96,27 @@ def test_what_is_read_and_who_is_in_service() -> None:
 
 
 @pytest.mark.parametrize(
-    ("server", "state", "effects", "orders", "changed", "sessions"),
+    ("server", "state", "check_mode", "orders", "changed", "sessions"),
     [
         (
             UP,
             "drained",
-            True,
+            False,
             ["set server kube_api/cp1 state drain", "shutdown sessions server kube_api/cp1"],
             True,
             0,
         ),
-        (replace(UP, admin="drain"), "drained", True, ["shutdown sessions server kube_api/cp1"], True, 0),
-        (replace(UP, admin="drain"), "drained", False, [], True, 0),
-        (replace(UP, admin="drain", sessions=0), "drained", True, [], False, 0),
-        (UP, "ready", True, [], False, 2),
+        (replace(UP, admin="drain"), "drained", False, ["shutdown sessions server kube_api/cp1"], True, 0),
+        (replace(UP, admin="drain"), "drained", True, [], True, 0),
+        (replace(UP, admin="drain", sessions=0), "drained", False, [], False, 0),
+        (UP, "ready", False, [], False, 2),
     ],
 )
 def test_only_sessions_that_outlast_a_drain_are_closed(
-    server: BackendServer, state: str, effects: bool, orders: list[str], changed: bool, sessions: int
+    server: BackendServer, state: str, check_mode: bool, orders: list[str], changed: bool, sessions: int
 ) -> None:
     haproxy = HAProxy(server, TEN)
-    result = set_state(haproxy, ServerRequest("cp1", state, close_sessions=True), haproxy.clock, effects)
+    result = set_state(haproxy, ServerRequest("cp1", state, close_sessions=True), haproxy.clock, check_mode=check_mode)
     assert (haproxy.orders, result["changed"], result["sessions"]) == (orders, changed, sessions)
 
 
@@ -138,7 +138,7 @@ def test_sessions_that_remain_are_no_error() -> None:
 def test_check_mode_predicts_and_orders_nothing(state: str) -> None:
     before = replace(UP, sessions=0, admin="ready" if state == "drained" else "drain")
     haproxy = HAProxy(before, TEN)
-    predicted = haproxy.set_state("cp1", state, effects=False)
+    predicted = haproxy.set_state("cp1", state, check_mode=True)
     assert haproxy.orders == []
     real = haproxy.set_state("cp1", state)
     assert predicted == real
