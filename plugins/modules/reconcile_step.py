@@ -107,8 +107,8 @@ SPEC: dict[str, Any] = {
 REQUIRED = [("state", "recorded", ["playbook"]), ("state", "reconciled", ["config", "endpoint"])]
 
 
-def run(host: Host, params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
-    state, timeout, write = params["state"], params["timeout"], writer(host, effects=effects)
+def run(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
+    state, timeout, write = params["state"], params["timeout"], writer(host, check_mode=check_mode)
     if state == "recorded":
         return {"changed": write_record(host, write, params["playbook"], params["playbook_options"])}
     if state == "queried":
@@ -120,14 +120,14 @@ def run(host: Host, params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
     def generate(documents: list[dict[str, Any]]) -> dict[str, str]:
         return StaticPodHost().generate_manifests("kubeadm", documents, timeout)
 
-    api = own_api(host, timeout, dry_run=not effects)
+    api = own_api(host, timeout, dry_run=check_mode)
     return reconcile(Reconciler(host, write, api, generate, params["config"], Endpoint(**params["endpoint"])))
 
 
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, required_if=REQUIRED, supports_check_mode=True)
     try:
-        module.exit_json(**run(Host(), module.params, effects=not module.check_mode))
+        module.exit_json(**run(Host(), module.params, check_mode=module.check_mode))
     except KubeadmError as exc:
         module.fail_json(**exc.result())
 

@@ -36,7 +36,7 @@ from .plan import RestoredNode
 Write = Callable[[str, "str | None"], None]
 
 
-def writer(host: Host, *, effects: bool) -> Write:
+def writer(host: Host, *, check_mode: bool) -> Write:
     def write(path: str, text: str | None) -> None:
         real = host.real(path)
         if text is not None:
@@ -48,7 +48,7 @@ def writer(host: Host, *, effects: bool) -> Write:
         else:
             remove(real)
 
-    return write if effects else lambda _path, _text: None
+    return (lambda _path, _text: None) if check_mode else write
 
 
 def read_manifests(host: Host) -> dict[str, str]:

@@ -171,8 +171,8 @@ def test_kubelet_conf_is_never_lost_when_it_is_moved(tmp_path: Path, monkeypatch
         (paths.MARKER, lambda host: KubeadmHost().remove(host.real(paths.MARKER))),
         (paths.CA_ROTATION, lambda host: CertificateFiles(host, ()).forget()),
         (paths.POWER_RECORD, power.delete_record),
-        (paths.RESTORE_RECORD, lambda host: writer(host, effects=True)(paths.RESTORE_RECORD, None)),
-        (f"{paths.RESTORE_COPIES}/pki", lambda host: writer(host, effects=True)(paths.RESTORE_COPIES, None)),
+        (paths.RESTORE_RECORD, lambda host: writer(host, check_mode=False)(paths.RESTORE_RECORD, None)),
+        (f"{paths.RESTORE_COPIES}/pki", lambda host: writer(host, check_mode=False)(paths.RESTORE_COPIES, None)),
     ],
 )
 def test_deleted_record_does_not_return(tmp_path: Path, path: str, delete: Callable[[Host], None]) -> None:
@@ -187,7 +187,7 @@ def test_deleted_record_does_not_return(tmp_path: Path, path: str, delete: Calla
         (paths.MARKER, lambda host: KubeadmHost().write(host.real(paths.MARKER), "{}", 0o600)),
         (paths.LEAK_RECORD, lambda host: CertificateFiles(host, ()).write_leak_group("group")),
         (paths.POWER_RECORD, lambda host: power.write_record(host, power.PowerRecord())),
-        (paths.RESTORE_RECORD, lambda host: writer(host, effects=True)(paths.RESTORE_RECORD, "{}")),
+        (paths.RESTORE_RECORD, lambda host: writer(host, check_mode=False)(paths.RESTORE_RECORD, "{}")),
     ],
 )
 def test_record_is_on_disk_with_its_directory(tmp_path: Path, path: str, write: Callable[[Host], None]) -> None:

@@ -88,7 +88,7 @@ class Cluster:
 
     def reconcile(self, server: str = SERVER, **inventory: Any) -> dict[str, Any]:
         documents, endpoint = running_cluster.desired(**inventory)["documents"], Endpoint(server[:-5], 6443, server)
-        write = node.writer(self.host, effects=not self.api.dry_run)
+        write = node.writer(self.host, check_mode=self.api.dry_run)
         return reconcile(Reconciler(self.host, write, self.api, self.generate, documents, endpoint))
 
     def stored(self, name: str = CLUSTER[0], key: str = CLUSTER[1]) -> Any:
@@ -300,7 +300,7 @@ def test_a_snapshot_from_before_the_move_to_local_proxies(cluster: Cluster, has_
     objects[CLUSTER_INFO] = config_map(kubeconfig=kubeconfig(SERVER))
     objects[f"{CONFIG_MAPS}/kube-proxy"] = config_map(**{"kubeconfig.conf": kubeconfig(SERVER)})
     objects[FLANNEL] = daemon_set("flannel", env=variables)
-    write, admin_conf = node.writer(cluster.host, effects=True), "/etc/kubernetes/admin.conf"
+    write, admin_conf = node.writer(cluster.host, check_mode=False), "/etc/kubernetes/admin.conf"
     if has_moved:
         write(admin_conf, (cluster.host.read_text(admin_conf) or "").replace(SERVER, proxy))
     documents, endpoint = running_cluster.desired()["documents"], Endpoint("", 6443, "", proxy_port=7445)
@@ -310,8 +310,8 @@ def test_a_snapshot_from_before_the_move_to_local_proxies(cluster: Cluster, has_
         assert ("127.0.0.1" in json.dumps(objects[path])) == has_moved, path
 
 
-def step(host: FakeHost, *, effects: bool = True, **params: Any) -> bool:
-    return bool(reconcile_step.run(host, {"timeout": 0, **params}, effects=effects)["changed"])
+def step(host: FakeHost, *, check_mode: bool = False, **params: Any) -> bool:
+    return bool(reconcile_step.run(host, {"timeout": 0, **params}, check_mode=check_mode)["changed"])
 
 
 def live(*providers: str, is_second: bool = False, **fields: Any) -> RestoredNode:
@@ -394,7 +394,7 @@ def test_the_end_returns_a_migrated_node_to_flannel_and_deletes_the_snapshot(tmp
     ):
         host.write(path, path)
     before = tree(tmp_path)
-    assert step(host, effects=False, state="finished", network="flannel")
+    assert step(host, check_mode=True, state="finished", network="flannel")
     assert tree(tmp_path) == before
     assert step(host, state="finished", network="flannel")
     assert [path for path in tmp_path.rglob("*") if path.is_file()] == [Path(host.real(migration.FLANNEL_FILE))]
