@@ -141,52 +141,54 @@ def accepts_connections(url: str) -> bool:
     return True
 
 
-def store(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
+def store(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     current, boot = record.read_record(host), record.read_boot(host)
     # The reboot of an interrupted run may have happened since the plan was made, and must not be repeated.
     if params["stage"] == record.STARTED and current.stage == record.REQUESTED and current.covers(params["tasks"]):
         return {"changed": False}
-    if effects:
+    if not check_mode:
         run = params["selection"], params["tasks"], params["kind"]
         record.write_record(host, record.PowerRecord(params["stage"], boot, time.time(), *run))
     return {"changed": True}
 
 
-def abort(host: Host, _params: dict[str, Any], effects: bool) -> dict[str, Any]:
+def abort(host: Host, _params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     current = record.read_record(host)
     desired = current.aborted(record.read_boot(host))
-    if effects and desired != current:
+    if not check_mode and desired != current:
         record.write_record(host, desired)
     return {"changed": desired != current}
 
 
-def forget(host: Host, _params: dict[str, Any], effects: bool) -> dict[str, Any]:
+def forget(host: Host, _params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     exists = host.exists(record.PATH)
-    if effects:
+    if not check_mode:
         record.delete_record(host)
     return {"changed": exists}
 
 
-def check_peers(_host: Host, params: dict[str, Any], _effects: bool) -> dict[str, Any]:
+def check_peers(_host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:  # noqa: ARG001 - as in STEPS
     vip_handover.check_peers(params["peers"])
     return {"changed": False}
 
 
-def release_vip(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
+def release_vip(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     vip_handover.check_peers(params["peers"])
     url = params["vip_url"]
-    return {"changed": vip_handover.release_vip(host, lambda: accepts_connections(url), time.sleep, effects=effects)}
+    return {
+        "changed": vip_handover.release_vip(host, lambda: accepts_connections(url), time.sleep, check_mode=check_mode)
+    }
 
 
-def start_keepalived(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
+def start_keepalived(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     is_needed = not (params["vip_url"] and accepts_connections(params["vip_url"]))
-    was_stopped = vip_handover.start_keepalived(host, effects=effects and is_needed)
+    was_stopped = vip_handover.start_keepalived(host, check_mode=check_mode or not is_needed)
     return {"changed": was_stopped and is_needed, "left_stopped": was_stopped and not is_needed}
 
 
-def upgrade(host: Host, _params: dict[str, Any], effects: bool) -> dict[str, Any]:
+def upgrade(host: Host, _params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     try:
-        packages = upgrade_packages(host, effects=effects)
+        packages = upgrade_packages(host, check_mode=check_mode)
     except KubeadmError as exc:
         if is_consistent(host):
             raise IntactError.of(exc) from exc
@@ -194,30 +196,30 @@ def upgrade(host: Host, _params: dict[str, Any], effects: bool) -> dict[str, Any
     return {"changed": bool(packages), "packages": packages}
 
 
-def reboot(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
-    return {"changed": switch.reboot(host, only_if_needed=params["only_if_needed"], effects=effects)}
+def reboot(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
+    return {"changed": switch.reboot(host, only_if_needed=params["only_if_needed"], check_mode=check_mode)}
 
 
-def power_off(host: Host, _params: dict[str, Any], effects: bool) -> dict[str, Any]:
-    if effects:
+def power_off(host: Host, _params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
+    if not check_mode:
         switch.schedule(host, "poweroff")
     return {"changed": True}
 
 
-def repair(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
-    for entry in params["repairs"] if effects else ():
+def repair(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
+    for entry in () if check_mode else params["repairs"]:
         carry_out(host, LightRepair(**entry))
     return {"changed": bool(params["repairs"])}
 
 
-def restore(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
-    if effects:
+def restore(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
+    if not check_mode:
         restore_files(host, params["files"], params["config"])
     return {"changed": True}
 
 
-def copy(host: Host, params: dict[str, Any], effects: bool) -> dict[str, Any]:
-    if effects:
+def copy(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
+    if not check_mode:
         copy_files(host, dict(zip(params["files"], map(base64.b64decode, params["secrets_b64"]))))
     return {"changed": True}
 
@@ -255,10 +257,10 @@ SPEC: dict[str, Any] = {
 def run(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     step = STEPS[params["step"]]
     if check_mode:
-        return step(host, params, False)
+        return step(host, params, check_mode=True)
     # A package upgrade outlives a killed run, and no later step may interrupt it.
     with operation(UPGRADE_SECONDS, host.real(LOCK)):
-        return step(host, params, True)
+        return step(host, params, check_mode=False)
 
 
 def main() -> None:

@@ -98,7 +98,7 @@ def prepare(host: Host) -> None:
     os_packages.list_updates(host, refresh=True)
     # The last point release has the new archive keys, and an sshd that accepts logins during the upgrade.
     if re.search(r"Candidate: 12\b", host.run(["apt-cache", "policy", "base-files"]).out):
-        os_packages.upgrade_packages(host, effects=True)
+        os_packages.upgrade_packages(host, check_mode=False)
     removed = try_upgrade(host, new_sources(host))
     make_folders(host.real(FOLDER), 0o700)
     record = {"needed": installed(host), "interfaces": interface_names(host), "removed": removed}

@@ -136,10 +136,10 @@ def is_consistent(host: Host) -> bool:
     return not answer.code and not answer.out.strip()
 
 
-def upgrade_packages(host: Host, *, effects: bool, sleep: Sleep = time.sleep) -> list[str]:
+def upgrade_packages(host: Host, *, check_mode: bool, sleep: Sleep = time.sleep) -> list[str]:
     """Install the updates from the current package index, and return their names."""
     names = list_updates(host, refresh=False, sleep=sleep)
-    if not effects:
+    if check_mode:
         return names
     if package_manager(host) == "apt":
         # This also runs without updates, because it fails if an interrupted upgrade left packages unconfigured.

@@ -99,14 +99,14 @@ def check_accepted(host: Host) -> None:
         )
 
 
-def reboot(host: Host, *, only_if_needed: bool, effects: bool) -> bool:
+def reboot(host: Host, *, only_if_needed: bool, check_mode: bool) -> bool:
     """Request a reboot, unless the one that this run asked for has happened. Returns whether it did."""
     record, boot = read_record(host), read_boot(host)
     if record.has_rebooted(boot):
         return False
     if only_if_needed and record.stage != REQUESTED and not reboot_reasons(host, package_manager(host))[0]:
         return False
-    if effects:
+    if not check_mode:
         write_record(host, replace(record, stage=REQUESTED, boot=boot, time=time.time()))
         schedule(host, "reboot")
     return True

@@ -34,26 +34,26 @@ def check_peers(peers: Sequence[Mapping[str, Any]]) -> None:
         )
 
 
-def start_keepalived(host: Host, *, effects: bool) -> bool:
+def start_keepalived(host: Host, *, check_mode: bool) -> bool:
     """Undo `release_vip` on a machine that has not rebooted since. The VIP stays where it is."""
     stopped = not read_units(host, [KEEPALIVED])[KEEPALIVED].is_running
-    if stopped and effects:
+    if stopped and not check_mode:
         apply_units(host, UnitPlan((("start", (KEEPALIVED,)),), (KEEPALIVED,)), UNIT_SECONDS)
     return stopped
 
 
-def release_vip(host: Host, is_served: Callable[[], bool], sleep: Callable[[float], None], *, effects: bool) -> bool:
+def release_vip(host: Host, is_served: Callable[[], bool], sleep: Callable[[float], None], *, check_mode: bool) -> bool:
     """Stop keepalived, which tells its peers to take over at once. If none does, start it again and fail."""
     unit = read_units(host, [KEEPALIVED])[KEEPALIVED]
     running = unit.is_running
     # A load balancer that is being removed may never have been set up completely.
-    if not effects or unit.load == "not-found":
+    if check_mode or unit.load == "not-found":
         return running
     apply_units(host, UnitPlan((("stop", (KEEPALIVED,)),)), UNIT_SECONDS)
     for _attempt in polling.attempts_with_pauses([POLL_SECONDS] * RETRIES, sleep):
         if is_served():
             return running
-    start_keepalived(host, effects=True)
+    start_keepalived(host, check_mode=False)
     raise RefusedError(
         "No other load balancer took over the VIP, so this one is back in service",
         where="keepalived",

@@ -39,4 +39,4 @@ def step(run: Run, host: str, name: str, **params: Any) -> Result:
         patch.multiple(vip_handover, read_units=_read_units, apply_units=_apply_units),
         patch.multiple(machine_step, accepts_connections=accepts_connections, time=clock),
     ):
-        return machine_step.STEPS[name](run.machine(host), params, True)
+        return machine_step.STEPS[name](run.machine(host), params, check_mode=False)

@@ -238,7 +238,7 @@ def debian(root: Path, simulation: str, preferences: list[str]) -> FakeHost:
 def test_apt_keeps_the_runtime_and_the_users_pins(tmp_path: Path) -> None:
     preferences: list[str] = []
     host = debian(tmp_path, "Inst libc6:amd64 [1] (2)\nInst dbus [1] (2)\nConf dbus (2)\n", preferences)
-    assert os_packages.upgrade_packages(host, effects=True) == ["dbus", "libc6"]
+    assert os_packages.upgrade_packages(host, check_mode=False) == ["dbus", "libc6"]
     assert ["--simulate" in argv for argv in host.calls] == [True, False]
     assert preferences[1].startswith("Package: containerd\nPin: version 1.7.24-1\nPin-Priority: 1001\n\nPackage: *")
     assert not host.names("/run/quorum-kubeadm")
@@ -247,7 +247,7 @@ def test_apt_keeps_the_runtime_and_the_users_pins(tmp_path: Path) -> None:
 def test_an_upgrade_that_would_pull_in_a_runtime_is_refused(tmp_path: Path) -> None:
     host = debian(tmp_path, "Inst runc (1.1)\n", [])
     with pytest.raises(RefusedError, match="would install runc"):
-        os_packages.upgrade_packages(host, effects=True)
+        os_packages.upgrade_packages(host, check_mode=False)
     assert all("--simulate" in argv for argv in host.calls)
 
 
@@ -282,7 +282,7 @@ def test_dnf_excludes_kubernetes(tmp_path: Path) -> None:
     )
     listing += "new.noarch  2-1  baseos\n    old.noarch  1-1  @System\n"
     host = FakeHost(tmp_path, {DNF: lambda argv: Result(100, listing, "") if "check-update" in argv else ok()})
-    assert os_packages.upgrade_packages(host, effects=True) == ["kernel", "new", "very-long"]
+    assert os_packages.upgrade_packages(host, check_mode=False) == ["kernel", "new", "very-long"]
     *_command, excluded, verb = host.calls[-1]
     assert verb == "upgrade"
     assert {"kubeadm", "kubelet", "containerd.io"} <= set(excluded.removeprefix("--exclude=").split(","))
@@ -299,9 +299,9 @@ def test_the_vip_stays_without_a_working_peer(tmp_path: Path, peer: dict[str, An
 def test_keepalived_starts_again_if_no_peer_takes_over(tmp_path: Path) -> None:
     host = machine(tmp_path)
     with pytest.raises(RefusedError, match="back in service"):
-        vip_handover.release_vip(host, lambda: False, lambda _seconds: None, effects=True)
+        vip_handover.release_vip(host, lambda: False, lambda _seconds: None, check_mode=False)
     assert [argv[1] for argv in host.calls if argv[1] != "show"] == ["stop", "start"]
-    assert vip_handover.release_vip(host, lambda: True, lambda _seconds: None, effects=True)
+    assert vip_handover.release_vip(host, lambda: True, lambda _seconds: None, check_mode=False)
     assert (step(host, "start_keepalived"), step(host, "start_keepalived")) == (True, False)
 
 

@@ -67,7 +67,7 @@ def test_a_machine_that_has_just_rebooted_still_gets_other_tasks(tasks: str, ord
 def test_other_tasks_are_followed_by_another_reboot(tmp_path: Path, tasks: str, stage: str) -> None:
     host = FakeHost(tmp_path)
     host.write(record.PATH, json.dumps(recorded("requested", rebooted=True)["record"]))
-    store(host, {"stage": "started", "selection": "", "tasks": tasks, "kind": ""}, True)
+    store(host, {"stage": "started", "selection": "", "tasks": tasks, "kind": ""}, check_mode=False)
     assert record.read_record(host).stage == stage
 
 
