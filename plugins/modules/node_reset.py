@@ -145,9 +145,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.owned import 
 
 def run(params: Mapping[str, Any], *, check: bool) -> dict[str, Any]:
     if check:
-        return reset(Host(), params, effects=False)
+        return reset(Host(), params, check_mode=True)
     with operation(params["timeout"]):
-        return reset(Host(), params, effects=True)
+        return reset(Host(), params, check_mode=False)
 
 
 def failure(name: str, result: Mapping[str, Any]) -> dict[str, Any]:

@@ -40,7 +40,7 @@ def check_host(host: Host, params: Mapping[str, Any], dependencies: ResetDepende
 
 
 def reset(
-    host: Host, params: Mapping[str, Any], *, effects: bool, dependencies: ResetDependencies | None = None
+    host: Host, params: Mapping[str, Any], *, check_mode: bool, dependencies: ResetDependencies | None = None
 ) -> dict[str, Any]:
     dependencies = dependencies or ResetDependencies()
     facts = check_host(host, params, dependencies)
@@ -48,15 +48,15 @@ def reset(
     steps = plan(facts, stamp=stamp, delete_data=params["delete_data"])
     networks, grace, timeout = facts.network.networks, params["grace_seconds"], params["timeout"]
     runner = ResetRunner(host, networks, grace=grace, timeout=timeout, kill=dependencies.kill)
-    done = apply(steps, runner.run_step, effects=effects)
+    done = apply(steps, runner.run_step, check_mode=check_mode)
     archived = () if params["monitor_only"] else archived_etcd(host)
     # In check mode, the data has been neither renamed nor deleted.
     planned = () if params["delete_data"] else (*archived, *filter(None, [facts.disk.etcd_data]))
-    kept_data = archived if effects else planned
+    kept_data = planned if check_mode else archived
     return {
         "changed": bool(done),
         "steps": done,
-        "leftovers": _leftovers(host, facts, params) if effects else [],
+        "leftovers": [] if check_mode else _leftovers(host, facts, params),
         "left_alone": list(facts.left_alone),
         "etcd_data": list(archived),
         "sensitive": [*facts.sensitive, *(f"{path}: {ETCD_DATA}" for path in kept_data)],

@@ -137,8 +137,8 @@ def _names(found: Iterable[str]) -> str:
     return shown if len(names) <= NAMES_SHOWN else f"{shown} and {len(names) - NAMES_SHOWN} more"
 
 
-def apply(steps: Sequence[ResetStep], run_step: Callable[[ResetStep], None], *, effects: bool) -> list[str]:
+def apply(steps: Sequence[ResetStep], run_step: Callable[[ResetStep], None], *, check_mode: bool) -> list[str]:
     """Run the steps, in check mode only list them."""
-    for step in steps if effects else ():
+    for step in () if check_mode else steps:
         run_step(step)
     return [step.text for step in steps]

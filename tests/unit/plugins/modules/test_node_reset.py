@@ -58,9 +58,9 @@ def dependencies(host: ResetHost, **given: Any) -> ResetDependencies:
 
 
 def reset(
-    host: ResetHost, *, effects: bool = True, asked: ResetDependencies | None = None, **options: Any
+    host: ResetHost, *, check_mode: bool = False, asked: ResetDependencies | None = None, **options: Any
 ) -> dict[str, Any]:
-    return subject.reset(host, {**OPTIONS, **options}, effects=effects, dependencies=asked or dependencies(host))
+    return subject.reset(host, {**OPTIONS, **options}, check_mode=check_mode, dependencies=asked or dependencies(host))
 
 
 def test_a_control_plane_becomes_blank_and_what_others_have_stays(tmp_path: Path) -> None:
@@ -90,7 +90,7 @@ def test_check_mode_returns_the_steps_and_changes_nothing(tmp_path: Path, monkey
     monkeypatch.setattr("time.strftime", lambda *_args: "20260101T000000Z")
     host = control_plane(tmp_path)
     before = tree(tmp_path)
-    planned = reset(host, effects=False)
+    planned = reset(host, check_mode=True)
     assert tree(tmp_path) == before
     assert host.changed() == []
     assert reset(host)["steps"] == planned["steps"]
@@ -419,7 +419,7 @@ def test_application_data_is_kept_and_reported(
         host.write(path, "data")
     run, disks = host.run, "/dev/sda \n/dev/sda1 ext4\n/dev/sdb ceph_bluestore\n/dev/mapper/ceph--1-osd--block--2 \n"
     monkeypatch.setattr(host, "run", lambda argv, **more: ok(disks) if argv[0] == "lsblk" else run(argv, **more))
-    planned, done = reset(host, effects=False), reset(host, delete_data=delete_data)
+    planned, done = reset(host, check_mode=True), reset(host, delete_data=delete_data)
     assert kept <= files(host)
     assert done["leftovers"] == []
     expected = {"/var/lib/rook", "/opt/local-path-provisioner", "/dev/sdb", "/dev/mapper/ceph--1-osd--block--2"}

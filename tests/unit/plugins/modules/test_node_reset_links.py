@@ -64,14 +64,14 @@ def test_local_volumes_below_the_target_are_reported(host: ResetHost) -> None:
     mount = f"{owned.KUBELET_DIR}/pods/p/volumes/kubernetes.io~local-volume/pv-1"
     host.write(MOUNTINFO, f"{host.read_text(MOUNTINFO)}9 1 8:3 /db {mount} rw - ext4 /dev/sdc rw\n")
     move(host, owned.KUBELET_DIR, "/data/kubelet")
-    assert "/db on /dev/sdc: the data of the volume pv-1" in reset(host, effects=False)["sensitive"]
+    assert "/db on /dev/sdc: the data of the volume pv-1" in reset(host, check_mode=True)["sensitive"]
 
 
 def refuses(host: ResetHost, found: str) -> None:
     before = tree(Path(host.root))
-    for effects in (False, True):
+    for check_mode in (True, False):
         with pytest.raises(RefusedError, match=f"not safe to empty.*{found}"):
-            reset(host, effects=effects, force=True)
+            reset(host, check_mode=check_mode, force=True)
     assert (tree(Path(host.root)), host.changed()) == (before, [])
 
 

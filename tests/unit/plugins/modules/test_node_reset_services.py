@@ -101,7 +101,7 @@ def test_every_run_lists_the_backups(tmp_path: Path) -> None:
         "/people/ann/.kube/config: a kubeconfig with credentials for this cluster and others",
     }
     remote = "backup destination store: its copies are not deleted"
-    assert set(reset(host, effects=False)["sensitive"]) == {
+    assert set(reset(host, check_mode=True)["sensitive"]) == {
         *local,
         remote,
         f"/var/lib/etcd/member: {sensitive.ETCD_DATA}",
