@@ -143,7 +143,7 @@ def main() -> None:
     if module.params["state"] != "host_locked" or not module.params["claim"]:
         module.fail_json(msg="run_lock can only be used as a task of a playbook")
     try:
-        lock_host(module.params["claim"], time.time(), effects=not module.check_mode)
+        lock_host(module.params["claim"], time.time(), check_mode=module.check_mode)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(changed=False)

@@ -41,10 +41,10 @@ def _require_free(run: Mapping[str, Any], now: float, path: str) -> None:
         )
 
 
-def lock_host(run: Mapping[str, Any], now: float, *, effects: bool, path: str = LOCK_FILE) -> None:
+def lock_host(run: Mapping[str, Any], now: float, *, check_mode: bool, path: str = LOCK_FILE) -> None:
     """Lock the host for a run (run, playbook, place, cluster). Raises RefusedError when another run has locked it."""
     _require_free(run, now, path)
-    if not effects:
+    if check_mode:
         return
     with operation(WAIT_SECONDS, f"{path}.lock"):
         _require_free(run, now, path)
