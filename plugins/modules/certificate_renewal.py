@@ -151,7 +151,7 @@ def with_validity(documents: list[dict[str, Any]], days: int) -> list[dict[str, 
     return [{**one, **more} if one.get("kind") == "ClusterConfiguration" else one for one in documents]
 
 
-def carry_out(params: dict[str, Any], lock: int | None, *, effects: bool) -> dict[str, Any]:
+def carry_out(params: dict[str, Any], lock: int | None, *, check_mode: bool) -> dict[str, Any]:
     documents = with_validity(params["config"], params["valid_days"])
     settings = RenewalSettings(
         roles=params["roles"],
@@ -171,7 +171,7 @@ def carry_out(params: dict[str, Any], lock: int | None, *, effects: bool) -> dic
     )
     plan, stages = plan_host_renewal(host.facts(), request, params["roles"]), params["stages"]
     steps = plan.steps(stages)
-    if effects:
+    if not check_mode:
         RenewalRunner(host, params["timeout"]).run(plan, stages)
     files = KubeadmHost()
     return {
@@ -202,9 +202,9 @@ def main() -> None:
     )
     try:
         if module.check_mode:
-            module.exit_json(**carry_out(module.params, None, effects=False))
+            module.exit_json(**carry_out(module.params, None, check_mode=True))
         with operation(module.params["timeout"]) as lock:
-            result = carry_out(module.params, lock, effects=True)
+            result = carry_out(module.params, lock, check_mode=False)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(**result)

@@ -124,7 +124,7 @@ RULES = [
 ]
 
 
-def run(host: KubeadmHost, params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
+def run(host: KubeadmHost, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     """Run one step and return its result."""
     state, path, serving = params["state"], params["path"], params["serving"]
     if state == "queried":
@@ -136,15 +136,17 @@ def run(host: KubeadmHost, params: dict[str, Any], *, effects: bool) -> dict[str
     if state == "requested":
         now = datetime.now(timezone.utc)
         reason = client.renewal_reason(host.read_text(path), params["ca"], now, params["within_days"], serving=serving)
-        request = client.create_request(host, path, params["name"]) if reason and effects else ""
+        request = client.create_request(host, path, params["name"]) if reason and not check_mode else ""
         return {"changed": bool(reason), "reason": reason, "request": request}
     if state == "signed":
-        certificate = client.sign_request(host, params["request"], params["name"], serving=serving) if effects else ""
+        certificate = (
+            "" if check_mode else client.sign_request(host, params["request"], params["name"], serving=serving)
+        )
         return {"changed": True, "certificate": certificate}
     group = host.group_id(params["group"])
     if group is None:
         raise InputError(f"The group {params['group']} does not exist on this host", where=path)
-    if effects:
+    if not check_mode:
         client.install_certificate(host, path, params["certificate"], group)
     return {"changed": True}
 
@@ -152,7 +154,7 @@ def run(host: KubeadmHost, params: dict[str, Any], *, effects: bool) -> dict[str
 def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, required_if=RULES, supports_check_mode=True)
     try:
-        module.exit_json(**run(KubeadmHost(), module.params, effects=not module.check_mode))
+        module.exit_json(**run(KubeadmHost(), module.params, check_mode=module.check_mode))
     except KubeadmError as exc:
         module.fail_json(**exc.result())
 

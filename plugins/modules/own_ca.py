@@ -109,10 +109,10 @@ SPEC: dict[str, Any] = {
 }
 
 
-def run(params: dict[str, Any], host: KubeadmHost, *, effects: bool) -> dict[str, Any]:
+def run(params: dict[str, Any], host: KubeadmHost, *, check_mode: bool) -> dict[str, Any]:
     installed = installed_cas(host, params["purposes"])
     files = [file for ca in params["cas"] for file in missing_files(host, **ca, key=params["keys"][ca["purpose"]])]
-    for file in files if effects else ():
+    for file in () if check_mode else files:
         host.write(file.path, file.text, file.mode)
     return {"changed": bool(files), "written": [file.path for file in files], "installed": installed}
 
@@ -121,9 +121,9 @@ def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
     try:
         if module.check_mode:
-            module.exit_json(**run(module.params, KubeadmHost(), effects=False))
+            module.exit_json(**run(module.params, KubeadmHost(), check_mode=True))
         with operation(LOCK_SECONDS):
-            result = run(module.params, KubeadmHost(), effects=True)
+            result = run(module.params, KubeadmHost(), check_mode=False)
     except KubeadmError as exc:
         module.fail_json(**exc.result())
     module.exit_json(**result)

@@ -106,8 +106,8 @@ def responding_control_plane(hosts: Sequence[HostRenewal]) -> str:
     return next((host.name for host in hosts if "control_plane" in host.roles and host.plan is not None), "")
 
 
-def operation_plan(plan: RenewalPlan, *, effects: bool) -> OperationPlan:
-    title = "WILL BE DONE NOW" if plan.can_start and effects else "WOULD BE DONE" if plan.can_start else "FOUND"
+def operation_plan(plan: RenewalPlan, *, check_mode: bool) -> OperationPlan:
+    title = "WILL BE DONE NOW" if plan.can_start and not check_mode else "WOULD BE DONE" if plan.can_start else "FOUND"
     return OperationPlan(
         findings=[fatal("", "certificates", refusal, fix_first([refusal], NEXT_STEP)) for refusal in plan.refusals],
         lines=["", f"CERTIFICATES: {title}", *(f"  {line}" for line in plan.report), ""],
@@ -139,7 +139,7 @@ class Step(OperationStep):
         allow_downtime = bool(self.option("allow_downtime", task_vars))
         plan = plan_renewal(renewals, snapshot.etcd_leader, snapshot.api.problem, allow_downtime=allow_downtime)
         nodes = [machine.node for machine in snapshot.machines if machine.node]
-        result = self.present(operation_plan(plan, effects=not self._task.check_mode), task_vars)
+        result = self.present(operation_plan(plan, check_mode=self._task.check_mode), task_vars)
         return result | {
             "kubeconfig_host": responding_control_plane(renewals),
             "kubelet_versions": {node.name: node.kubelet_version for node in nodes if node.kubelet_version},

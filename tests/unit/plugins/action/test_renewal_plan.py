@@ -42,10 +42,10 @@ def test_unreachable_host_has_a_reason() -> None:
 
 def test_plan_is_printed_first() -> None:
     plan = plan_renewal([host_renewal("cp1", STACKED, seen())])
-    assert "CERTIFICATES: WILL BE DONE NOW\n  cp1: renew apiserver" in operation_plan(plan, effects=True).text()
-    assert "CERTIFICATES: WOULD BE DONE" in operation_plan(plan, effects=False).text()
+    assert "CERTIFICATES: WILL BE DONE NOW\n  cp1: renew apiserver" in operation_plan(plan, check_mode=False).text()
+    assert "CERTIFICATES: WOULD BE DONE" in operation_plan(plan, check_mode=True).text()
     down = plan_renewal([host_renewal("cp1", STACKED, {**seen(), "__renewal_plane": {}})], api_error="silence")
-    refused = operation_plan(down, effects=True)
+    refused = operation_plan(down, check_mode=False)
     assert (refused.is_refused, refused.members()) == (True, [])
     assert refused.findings[0].found.startswith("no API server can be used")
 
