@@ -118,22 +118,22 @@ POLL_SECONDS = 0.2
 LOG_LINES = 10
 
 
-def start(params: dict[str, Any], *, effects: bool) -> dict[str, Any]:
+def start(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     armed = ArmedDrill(params["drill"], params["node"], params["seconds"], tuple(params["endpoints"]))
     partition = Partition(tuple(params["peers"]), tuple(params["ssh_ports"])) if armed.drill.partitioned else None
-    if effects:
+    if not check_mode:
         with operation(LOCK_SECONDS):
             DrillRunner(DrillHost()).start(armed, base64.b64decode(params["program"]), partition)
     steps = [f"end the drill on {armed.node} after {armed.seconds} s and at boot", armed.drill.failure]
     return {"changed": True, "steps": steps}
 
 
-def end(host: Host, timeout: float, *, effects: bool) -> dict[str, Any]:
+def end(host: Host, timeout: float, *, check_mode: bool) -> dict[str, Any]:
     """Roll back by starting the systemd service, so that two processes never do it at once."""
     if not host.exists(STATE):
         return {"changed": False, "steps": []}
     deadline = time.monotonic() + timeout
-    if effects:
+    if not check_mode:
         host.run(["systemctl", "start", SERVICE], timeout)
         if polling.wait(lambda: host.exists(STATE), deadline - time.monotonic(), POLL_SECONDS):
             raise CommandError(
@@ -162,12 +162,12 @@ def main() -> None:
         required_if=[("state", "started", ["drill", "node", "program"])],
         supports_check_mode=True,
     )
-    params, effects = module.params, not module.check_mode
+    params, check_mode = module.params, module.check_mode
     try:
         if params["state"] == "started":
-            module.exit_json(**start(params, effects=effects))
+            module.exit_json(**start(params, check_mode=check_mode))
         if params["state"] == "ended":
-            module.exit_json(**end(Host(), params["timeout"], effects=effects))
+            module.exit_json(**end(Host(), params["timeout"], check_mode=check_mode))
         machine = read_machine(Host(), StaticPodHost())
         if params["drill"] == PARTITION:
             machine["network"] = read_partition_support(Host())

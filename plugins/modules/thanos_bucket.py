@@ -78,8 +78,8 @@ def reason(output: str, config: str) -> str:
     return " ".join(text.split())[:500]
 
 
-def run(host: Host, binary: str, config: str, *, effects: bool) -> dict[str, Any]:
-    if host.read_text(BUCKET_FILE) == config or not (effects or host.exists(binary)):
+def run(host: Host, binary: str, config: str, *, check_mode: bool) -> dict[str, Any]:
+    if host.read_text(BUCKET_FILE) == config or (check_mode and not host.exists(binary)):
         return {"changed": False, "checked": False}
     # The file exists only in memory, so even a killed run leaves no credentials behind.
     with memory_file(config) as descriptor:
@@ -104,7 +104,7 @@ def main() -> None:
     module = AnsibleModule(argument_spec=SPEC, supports_check_mode=True)
     config = base64.b64decode(module.params["secret_b64"]).decode()
     try:
-        module.exit_json(**run(Host(), module.params["binary"], config, effects=not module.check_mode))
+        module.exit_json(**run(Host(), module.params["binary"], config, check_mode=module.check_mode))
     except KubeadmError as exc:
         module.fail_json(**exc.result())
 

@@ -48,13 +48,13 @@ def test_new_settings_are_checked_and_the_error_has_no_secret(tmp_path: Path) ->
     host = Host(str(tmp_path))
     binary = write(host, "/thanos", REPEATS)
     with pytest.raises(CommandError, match=r'denied: .*"secret_key": "<secret_key>"'):
-        thanos_bucket.run(host, binary, CONFIG, effects=True)
+        thanos_bucket.run(host, binary, CONFIG, check_mode=False)
     write(host, BUCKET_FILE, CONFIG)
-    assert thanos_bucket.run(host, binary, CONFIG, effects=True) == {"changed": False, "checked": False}
+    assert thanos_bucket.run(host, binary, CONFIG, check_mode=False) == {"changed": False, "checked": False}
 
 
 def test_check_mode_works_before_thanos_is_installed(tmp_path: Path) -> None:
-    assert not thanos_bucket.run(Host(str(tmp_path)), "/thanos", CONFIG, effects=False)["checked"]
+    assert not thanos_bucket.run(Host(str(tmp_path)), "/thanos", CONFIG, check_mode=True)["checked"]
 
 
 def test_the_stack_trace_is_dropped() -> None:
