@@ -99,14 +99,17 @@ class ApiAddresses:
         answered = sorted((probe for probe in probes if probe.status is not None), key=lambda probe: probe.ready)
         responses = {_server(probe.host, probe.port): probe.ready for probe in answered}
         routes, unlisted = _used_servers(nodes, owners, vip)
-        return ApiResponses(
+        if vip in responses:
+            routes = {THE_VIP: responses[vip], **routes}
+        control_planes = {}
+        for server, name in owners.items():
             # If something responds on a host without an API server, other software uses the port.
-            control_planes={
-                name: responses[server]
-                for server, name in owners.items()
-                if server in responses and (name not in nodes or nodes[name].kubernetes.runs_api)
-            },
-            routes={**({THE_VIP: responses[vip]} if vip in responses else {}), **routes},
+            may_run_api = name not in nodes or nodes[name].kubernetes.runs_api
+            if server in responses and may_run_api:
+                control_planes[name] = responses[server]
+        return ApiResponses(
+            control_planes=control_planes,
+            routes=routes,
             unlisted=unlisted,
             vip_asked=any(_server(probe.host, probe.port) == vip for probe in probes),
         )

@@ -31,11 +31,15 @@ def check_destinations(
     by_host: the results of `wanted`. nodes: `node` of node_info by host. restores: the hosts that had the
     configuration are lost, and a disaster recovery must not be refused for it.
     """
-    existing = {place for node in nodes.values() for place in (node.get("backups") or {}).get("unencrypted", ())}
+    existing: set[str] = set()
+    for node in nodes.values():
+        backups = node.get("backups") or {}
+        existing.update(backups.get("unencrypted", ()))
     names = {place: name for destinations in by_host.values() for place, name in destinations.items()}
-    return [
-        warning("", CHECK, f"the backup destination {name} receives {EXPOSED}", ENCRYPT_STEP)
-        if restores or place in existing
-        else fatal("", CHECK, f"the backup destination {name} would receive {EXPOSED}", ENCRYPT_STEP)
-        for place, name in names.items()
-    ]
+    findings = []
+    for place, name in names.items():
+        if restores or place in existing:
+            findings.append(warning("", CHECK, f"the backup destination {name} receives {EXPOSED}", ENCRYPT_STEP))
+        else:
+            findings.append(fatal("", CHECK, f"the backup destination {name} would receive {EXPOSED}", ENCRYPT_STEP))
+    return findings

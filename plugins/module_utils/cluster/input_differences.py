@@ -322,8 +322,13 @@ def volumes(settings: ControlPlaneSettings) -> Iterator[str]:
 
 
 def _difference(name: str, desired: str | None, running: str | None) -> str:
-    wanted, current = ("nothing" if one is None else one if one else repr(one) for one in (desired, running))
-    return f"{name}: the inventory has {wanted}, the running cluster {current}"
+    return f"{name}: the inventory has {_in_message(desired)}, the running cluster {_in_message(running)}"
+
+
+def _in_message(value: str | None) -> str:
+    if value is None:
+        return "nothing"
+    return value or "''"
 
 
 def kubelets(settings: ControlPlaneSettings) -> Iterator[str]:

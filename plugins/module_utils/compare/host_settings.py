@@ -115,11 +115,11 @@ def _pod_subnet(link: Mapping[str, Any]) -> str:
 
 
 def read_network(host: Host, links: Sequence[Mapping[str, Any]], uplink: str) -> dict[str, Settings]:
-    used = {
-        link["ifname"]: link
-        for link in links
-        if link["ifname"] in (uplink, "lo", "cni0") or OVERLAY.match(link["ifname"])
-    }
+    by_name = {link["ifname"]: link for link in links}
+    overlays = [name for name in by_name if OVERLAY.match(name)]
+    used = {name: link for name, link in by_name.items() if name in (uplink, "lo", "cni0", *overlays)}
+    # A bridge without pods falls back to the default MTU.
+    with_carrier = [name for name, link in used.items() if "NO-CARRIER" not in link["flags"]]
     rules = (" ".join(line.replace(":", "", 1).split()) for line in _lines(host, "ip", "rule"))
     neighbors = (line.split() for line in _lines(host, "ip", "neighbor", "show", "nud", "permanent", "dev", uplink))
     settings = {
@@ -128,18 +128,19 @@ def read_network(host: Host, links: Sequence[Mapping[str, Any]], uplink: str) ->
         NEIGHBOR: {words[0]: " ".join(words[1:3]) for words in neighbors},
         QDISC: _shapers(host, list(used)),
         LINK: {name: "up" if "UP" in link["flags"] else "down" for name, link in used.items()},
-        # A bridge without pods falls back to the default MTU.
-        MTU: {name: str(link["mtu"]) for name, link in used.items() if "NO-CARRIER" not in link["flags"]},
-        ADDRESS: {name: _pod_subnet(link) for name, link in used.items() if OVERLAY.match(name)},
-        OFFLOAD: _offloads(host, [name for name in used if OVERLAY.match(name)]),
+        MTU: {name: str(used[name]["mtu"]) for name in with_carrier},
+        ADDRESS: {name: _pod_subnet(used[name]) for name in overlays},
+        OFFLOAD: _offloads(host, overlays),
         SYSCTL: _sysctls(host, [name for name in used if name != "lo"]),
     }
+    return {kind: _with_neutral_uplink(values, uplink) for kind, values in settings.items()}
+
+
+def _with_neutral_uplink(settings: Settings, uplink: str) -> Settings:
+    """Replace the uplink's name, which differs between hosts, with UPLINK."""
     # With a dot, the name is also spelled with a slash, and the sysctls keep it.
-    own = re.compile(rf"(?<![\w-]){re.escape(uplink or UPLINK)}(?![\w-]|\.\d)")
-    return {
-        kind: {own.sub(UPLINK, name): own.sub(UPLINK, value) for name, value in values.items()}
-        for kind, values in settings.items()
-    }
+    own_name = re.compile(rf"(?<![\w-]){re.escape(uplink or UPLINK)}(?![\w-]|\.\d)")
+    return {own_name.sub(UPLINK, name): own_name.sub(UPLINK, value) for name, value in settings.items()}
 
 
 def parse_mounts(mountinfo: str) -> Settings:

@@ -24,16 +24,28 @@ from .context import PreflightContext
 from .kubelet import read_settings
 
 CHECK = "cpu"
-COREDNS, KUBELET_CONFIG, EXTERNAL_ETCD = (
-    f"kube_control_plane_{name}" for name in ("coredns", "kubelet_config", "etcd_external")
-)
-REPLICAS, RESOURCES = f"{COREDNS}_replicas", f"{COREDNS}_resources"
+COREDNS = "kube_control_plane_coredns"
+REPLICAS = "kube_control_plane_coredns_replicas"
+RESOURCES = "kube_control_plane_coredns_resources"
+KUBELET_CONFIG = "kube_control_plane_kubelet_config"
+EXTERNAL_ETCD = "kube_control_plane_etcd_external"
 # These can change the requests that this check assumes.
-OVERRIDES = ("kube_control_plane_patches", f"{COREDNS}_patch", "kube_cni_cilium_values")
-KUBELET_OPTIONS = ("config", "extra_args", "reserve_resources")
+OVERRIDES = ("kube_control_plane_patches", "kube_control_plane_coredns_patch", "kube_cni_cilium_values")
+# The variable behind each option of read_settings.
+KUBELET_OPTIONS = {
+    "config": "kubelet_config",
+    "extra_args": "kubelet_extra_args",
+    "reserve_resources": "kubelet_reserve_resources",
+}
 VARIABLES = (
-    *(COREDNS, REPLICAS, RESOURCES, KUBELET_CONFIG, EXTERNAL_ETCD, "kube_node_taints", *OVERRIDES),
-    *(f"kubelet_{name}" for name in KUBELET_OPTIONS),
+    COREDNS,
+    REPLICAS,
+    RESOURCES,
+    KUBELET_CONFIG,
+    EXTERNAL_ETCD,
+    "kube_node_taints",
+    *OVERRIDES,
+    *KUBELET_OPTIONS.values(),
 )
 # Requests in millicores. kubeadm asks for 250 for the API server, 200 for the controller manager, 100 for the
 # scheduler and none for kube-proxy. Cilium's request is that of an init container.
@@ -56,7 +68,7 @@ def _reserved(config: Mapping[str, Any]) -> int:
 
 
 def _allocatable(cpus: int, own: Variables, cluster: Variables) -> int:
-    options = {name: own[f"kubelet_{name}"] for name in KUBELET_OPTIONS if f"kubelet_{name}" in own}
+    options = {option: own[variable] for option, variable in KUBELET_OPTIONS.items() if variable in own}
     settings = read_settings({**options, "cluster_config": cluster.get(KUBELET_CONFIG)})
     if settings is None:
         return cpus * 1000
@@ -98,16 +110,18 @@ def check_coredns_fits(context: PreflightContext, variables: Mapping[str, Variab
     replicas, request = _coredns(cluster)
     if context.is_established or not (cpus and is_complete and request):
         return
-    free = {
-        name: max(_allocatable(count, variables[name], cluster) - _system_requests(context, name, cluster), 0)
-        for name, count in cpus.items()
-    }
+    free = {}
+    for name, count in cpus.items():
+        allocatable = _allocatable(count, variables[name], cluster)
+        free[name] = max(allocatable - _system_requests(context, name, cluster), 0)
     usable = {name: amount for name, amount in free.items() if not _repels_coredns(variables[name])}
     room = sum(amount // request for amount in usable.values())
     if room >= replicas:
         return
     # A taint may be meant to last only until the node is ready.
-    is_certain = sum(amount // request for amount in free.values()) < replicas and not any(map(cluster.get, OVERRIDES))
+    room_without_taints = sum(amount // request for amount in free.values())
+    has_overrides = any(cluster.get(name) for name in OVERRIDES)
+    is_certain = room_without_taints < replicas and not has_overrides
     left = ", ".join(f"{amount}m on {name}" for name, amount in usable.items()) or "no node without a taint"
     found = (
         f"only {room} of {replicas} CoreDNS pods can be scheduled. Each requests {request}m of CPU, and reservations "

@@ -138,11 +138,13 @@ def _required(context: PreflightContext, arriving: Collection[str]) -> tuple[str
         return ()
     views = [node.etcd for node in context.nodes.values() if node.etcd]
     gone = {*context.plan.due, *context.inputs.etcd_remove, *context.plan.etcd.lost}
-    return tuple(
-        host.name
-        for host in members
-        if host.name not in gone and (not views or any(view.at(host.node_ip) for view in views))
-    )
+    required = []
+    for host in members:
+        is_listed_by_etcd = any(view.at(host.node_ip) for view in views)
+        may_be_member = is_listed_by_etcd or not views
+        if may_be_member and host.name not in gone:
+            required.append(host.name)
+    return tuple(required)
 
 
 def _findings(

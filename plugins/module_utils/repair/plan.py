@@ -92,35 +92,42 @@ def _unreachable(snapshot: Snapshot, selected: Sequence[str], named: Sequence[st
 
 def plan_repairs(snapshot: Snapshot, options: RollOptions, reports: Mapping[str, Any]) -> OperationPlan:
     """reports: the `node` of node_info with `health`, by host."""
-    selected, named = select(list(snapshot.by_name), options.nodes, options.pools), options.nodes or ()
+    selected = select(list(snapshot.by_name), options.nodes, options.pools)
+    named = options.nodes or ()
     proxies = _broken_proxies(snapshot, reports)
     diagnosed = _diagnose(snapshot, reports, proxies)
     # No restart helps a node whose proxy reaches no API server.
     guessed = set(named) - {row.subject for row in proxies}
     machines = [machine for machine in snapshot.responding if machine.name in selected]
-    needed = {
-        machine.name: diagnosed.get(machine.name) or (_for_silent_node(machine) if machine.name in guessed else {})
-        for machine in machines
-    }
+    needed: dict[str, Repairs] = {}
+    for machine in machines:
+        repairs = diagnosed.get(machine.name) or {}
+        if not repairs and machine.name in guessed:
+            repairs = _for_silent_node(machine)
+        needed[machine.name] = repairs
     outdated = _outdated_proxies(snapshot, machines)
     sick = [machine for machine in machines if needed[machine.name] or machine.name in outdated]
     # Every node reaches the API through the load balancers.
     order = roll_order(sick, snapshot.etcd, snapshot.vip, options.pools, first=[snapshot.names(LOAD_BALANCER)])
-    rows = [[name, needed[name][repair], str(repair)] for name in order.hosts for repair in _in_order(needed[name])]
+    rows = []
+    for name in order.hosts:
+        rows += [[name, needed[name][repair], str(repair)] for repair in _in_order(needed[name])]
     rows += [[name, found, "update the backends of HAProxy"] for name, found in outdated.items()]
     lines: list[str | PlanTable] = [
         f"Repair: {counted(len(sick), 'machine')}. Pods keep running.",
         PlanTable(["HOST", "FOUND", "REPAIR"], rows),
     ]
-    if others := [name for name in needed if name not in order.hosts and (name in named or not sick)]:
+    unrepaired = [name for name in needed if name not in order.hosts]
+    # Beside a list of repairs, only the machines that the operator has named are worth a line.
+    mentioned = [name for name in unrepaired if name in named] if sick else unrepaired
+    if mentioned:
         lines.append(
-            NextStep(f"No light repair applies to {host_list(others)}. For other causes, run ", Playbook("verify"))
+            NextStep(f"No light repair applies to {host_list(mentioned)}. For other causes, run ", Playbook("verify"))
         )
-    lines += [
-        NextStep(f"{row.subject}: {row.found}. ", row.next_step)
-        for row in proxies
-        if row.subject in needed and not (row.repair or row.subject in outdated)
-    ]
+    for row in proxies:
+        is_repaired = row.repair or row.subject in outdated
+        if row.subject in needed and not is_repaired:
+            lines.append(NextStep(f"{row.subject}: {row.found}. ", row.next_step))
     essential = [machine.name for machine in snapshot.responding if checks.is_essential(snapshot, machine)]
     return OperationPlan(
         findings=sorted([*_unreachable(snapshot, selected, named), *checks.check_identities(snapshot)]),

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 from ..common.report_rows import Row, names
@@ -13,7 +13,7 @@ from .agreement import check_agreement
 from .checks import HostResults
 from .daemons import check_daemons, check_etcd_speed, check_static_pods
 from .damaged_files import check_files, check_software
-from .host_health import parse_health, read_log
+from .host_health import HostHealth, parse_health, read_log
 from .machines import CHECKS as MACHINE_CHECKS
 from .machines import check_clocks, check_mtus
 from .static_pods import check_manifests
@@ -24,14 +24,21 @@ KUBELET_CHECKS = ("nodes", "probe pods")
 
 def diagnose_hosts(results: HostResults, control_planes: Sequence[str], etcd_members: Sequence[str]) -> list[Row]:
     hosts = [parse_health(name, node) for name, node in results.results.items() if node and node.get("health")]
-    machines = [row for host in hosts for check in MACHINE_CHECKS for row in check(host)]
-    machines += check_clocks({host.name: results.clocks[host.name] for host in hosts if host.name in results.clocks})
-    daemons = [row for host in hosts for row in check_daemons(host)]
-    daemons += [row for host in hosts for row in check_static_pods(host, control_planes, etcd_members)]
-    rows = [*machines, *daemons, *check_mtus(hosts), *(row for host in hosts for row in check_etcd_speed(host))]
-    rows += [row for host in hosts for row in check_manifests(host)]
-    rows += [row for host in hosts for row in check_files(host, control_planes, etcd_members, hosts)]
-    rows += [row for host in hosts for row in check_software(host)]
+
+    def on_each_host(*checks: Callable[[HostHealth], Iterable[Row]]) -> list[Row]:
+        return [row for host in hosts for check in checks for row in check(host)]
+
+    clocks = {host.name: results.clocks[host.name] for host in hosts if host.name in results.clocks}
+    machines = [*on_each_host(*MACHINE_CHECKS), *check_clocks(clocks)]
+    daemons = on_each_host(check_daemons)
+    for host in hosts:
+        daemons += check_static_pods(host, control_planes, etcd_members)
+    rows = [*machines, *daemons, *check_mtus(hosts)]
+    rows += on_each_host(check_etcd_speed)
+    rows += on_each_host(check_manifests)
+    for host in hosts:
+        rows += check_files(host, control_planes, etcd_members, hosts)
+    rows += on_each_host(check_software)
     rows += check_agreement(hosts, control_planes, etcd_members)
     summaries = (
         ("machines", machines, "disks, memory, clocks and kernel settings"),

@@ -117,11 +117,13 @@ def further_tests(passed: ConnectionTest, spec: ProbeSpec) -> list[ConnectionTes
 
 def _by_family(addresses: Sequence[str]) -> list[tuple[str, str]]:
     """Pair each address with its suffix in the report. The primary IP family has none."""
-    return [
-        (address, f" ({'IPv6' if ':' in address else 'IPv4'})" if number else "")
-        for number, address in enumerate(addresses)
-        if address
-    ]
+    pairs = []
+    for position, address in enumerate(addresses):
+        if address:
+            family = "IPv6" if ":" in address else "IPv4"
+            is_primary = position == 0
+            pairs.append((address, "" if is_primary else f" ({family})"))
+    return pairs
 
 
 @dataclass

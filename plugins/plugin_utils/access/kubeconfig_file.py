@@ -129,12 +129,16 @@ def _parse(text: str, path: str) -> tuple[yaml.MappingNode, dict[str, Any]]:
 def _is_kubeconfig(tree: Any) -> bool:
     if not isinstance(tree, dict) or not (tree.get("kind") == "Config" or "clusters" in tree):
         return False
-    sections = {section[:-1]: tree.get(section) or [] for section in SECTIONS}
-    return all(
-        isinstance(entries, list)
-        and all(isinstance(one, dict) and "name" in one and isinstance(one.get(kind) or {}, dict) for one in entries)
-        for kind, entries in sections.items()
-    )
+    for section in SECTIONS:
+        entries = tree.get(section) or []
+        kind = section.removesuffix("s")
+        if not isinstance(entries, list) or not all(_is_entry(entry, kind) for entry in entries):
+            return False
+    return True
+
+
+def _is_entry(entry: Any, kind: str) -> bool:
+    return isinstance(entry, dict) and "name" in entry and isinstance(entry.get(kind) or {}, dict)
 
 
 def _mark(user: Entry) -> dict[str, str]:

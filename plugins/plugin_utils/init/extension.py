@@ -83,11 +83,11 @@ def propose_additions(
         raise InputError("The inventory has no node address. Nothing was written", next_step=step)
     typed = {machine.typed for machine in machines}
     names = choose_names(machines, [str(host) for host in groups["all"] if host not in typed])
-    planes = [names[name][0] for name in select_machines(machines, control_planes)]
+    planes = [names[name].name for name in select_machines(machines, control_planes)]
     is_schedulable = set(groups[PLANES]) <= set(groups.get(WORKERS, ()))
     workers = [name for name, _reason in names.values() if is_schedulable or name not in planes]
     proposal = Proposal(
-        {names[machine.typed][0]: machine for machine in machines},
+        {names[machine.typed].name: machine for machine in machines},
         dict(names.values()),
         {group: (members, "") for group, members in ((PLANES, planes), (WORKERS, workers)) if members},
     )

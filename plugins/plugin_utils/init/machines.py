@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import count
-from typing import Any
+from typing import Any, NamedTuple
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import NodeInfo, parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.foreign import PAGE, ForeignHost, find_foreign
@@ -127,33 +127,43 @@ def _node_name(text: str) -> str:
     return name if read.DNS.fullmatch(name) and any(map(str.isalpha, name)) and not is_reserved else ""
 
 
-def _name_choices(machine: InspectedMachine, hostnames: Mapping[str, int]) -> Iterator[tuple[str, str]]:
-    """Possible names in order of preference, each with the reason."""
+class NameChoice(NamedTuple):
+    name: str
+    reason: str
+
+
+def _name_choices(machine: InspectedMachine, hostnames: Mapping[str, int]) -> Iterator[NameChoice]:
+    """Possible names in order of preference. The last one is empty, and stands for a numbered name."""
     if machine.typed != machine.target and "@" not in machine.typed:
-        yield _node_name(machine.typed), "its name in your inventory"
+        yield NameChoice(_node_name(machine.typed), "its name in your inventory")
     hostname = machine.node.hostname
     name = _node_name(hostname)
     if name and hostnames[name] == 1:
-        yield name, "its hostname" if name == hostname else f"its hostname {hostname}, as a valid Node name"
+        reason = "its hostname" if name == hostname else f"its hostname {hostname}, as a valid Node name"
+        yield NameChoice(name, reason)
     why = f"its hostname {hostname} is {'not unique' if name else 'not usable'}"
     if not is_address(machine.target):
-        yield _node_name(machine.target), f"the name that you gave, because {why}"
-    yield "", f"numbered, because {why}"
+        yield NameChoice(_node_name(machine.target), f"the name that you gave, because {why}")
+    yield NameChoice("", f"numbered, because {why}")
 
 
-def choose_names(machines: Sequence[InspectedMachine], used: Sequence[str] = ()) -> dict[str, tuple[str, str]]:
+def choose_names(machines: Sequence[InspectedMachine], used: Sequence[str] = ()) -> dict[str, NameChoice]:
     """The Node name of each machine, and the reason."""
     hostnames = Counter(_node_name(machine.node.hostname) for machine in machines) + Counter(used)
-    chosen: dict[str, tuple[str, str]] = {}
+    chosen: dict[str, NameChoice] = {}
     taken = {"", *used}
     for machine in machines:
         choices = list(_name_choices(machine, hostnames))
-        chosen[machine.typed] = next((choice for choice in choices if choice[0] not in taken), choices[-1])
-        taken.add(chosen[machine.typed][0])
-    for position, (typed, (name, reason)) in enumerate(chosen.items(), 1):
-        if not name:
-            chosen[typed] = next(f"node{number}" for number in count(position) if f"node{number}" not in taken), reason
-            taken.add(chosen[typed][0])
+        available = [choice for choice in choices if choice.name not in taken]
+        choice = available[0] if available else choices[-1]
+        chosen[machine.typed] = choice
+        taken.add(choice.name)
+    for position, (typed, choice) in enumerate(chosen.items(), 1):
+        if not choice.name:
+            numbered_names = (f"node{number}" for number in count(position))
+            name = next(name for name in numbered_names if name not in taken)
+            chosen[typed] = NameChoice(name, choice.reason)
+            taken.add(name)
     return chosen
 
 

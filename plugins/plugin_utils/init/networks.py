@@ -90,9 +90,13 @@ def _ssh_address(machine: InspectedMachine) -> str:
 
 def preferred_family(machines: Sequence[InspectedMachine]) -> int:
     """Most of the internet needs IPv4, so IPv6 is chosen only if the user typed it or a machine has nothing else."""
-    typed = all(is_address(machine.target) and ":" in machine.target for machine in machines)
-    versions = [{one.network.version for one in own} for own in _own_addresses(machines).values()]
-    return 6 if all(6 in own for own in versions) and (typed or {6} in versions) else 4
+    typed_ipv6 = all(is_address(machine.target) and ":" in machine.target for machine in machines)
+    versions_by_machine = []
+    for addresses in _own_addresses(machines).values():
+        versions_by_machine.append({address.network.version for address in addresses})
+    all_have_ipv6 = all(6 in versions for versions in versions_by_machine)
+    one_is_ipv6_only = {6} in versions_by_machine
+    return 6 if all_have_ipv6 and (typed_ipv6 or one_is_ipv6_only) else 4
 
 
 def _inside(own: Mapping[str, Sequence[Candidate]], network: Network) -> dict[str, Candidate]:

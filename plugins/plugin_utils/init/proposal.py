@@ -316,9 +316,9 @@ def propose(
     names = choose_names(machines)
     roles = choose_roles(machines, control_planes, serves_vip=_serves_vip(machines))
     proposal = Proposal(
-        {names[machine.typed][0]: machine for machine in machines},
+        {names[machine.typed].name: machine for machine in machines},
         dict(names.values()),
-        {group: ([names[typed][0] for typed in members], reason) for group, (members, reason) in roles.items()},
+        {group: ([names[typed].name for typed in members], reason) for group, (members, reason) in roles.items()},
     )
     choose_connection(proposal)
     families = _families(proposal, wanted)

@@ -59,14 +59,18 @@ def dropped_settings(
 ) -> dict[str, list[str]]:
     """By file, the collection's variables that would change this run if Ansible applied the file."""
     found = {}
-    for path, hosts in (file for folder in folders for file in _files(folder, variables["groups"], loader)):
-        settings = {name: value for name, value in _load(path, loader).items() if _is_setting(str(name))}
-        in_effect = [untemplated(variables["hostvars"], host) for host in hosts] if settings else []
-        names = [
-            name
-            for name, value in settings.items()
-            if name not in extra and any(name not in own or own[name] != value for own in in_effect)
-        ]
-        if names:
-            found[path] = sorted(map(str, names))
+    for folder in folders:
+        for path, hosts in _files(folder, variables["groups"], loader):
+            settings = {name: value for name, value in _load(path, loader).items() if _is_setting(str(name))}
+            if not settings:
+                continue
+            in_effect = [untemplated(variables["hostvars"], host) for host in hosts]
+            not_overridden = [name for name in settings if name not in extra]
+            if names := [name for name in not_overridden if _would_change(name, settings[name], in_effect)]:
+                found[path] = sorted(map(str, names))
     return found
+
+
+def _would_change(name: str, value: Any, in_effect: Iterable[Mapping[str, Any]]) -> bool:
+    """Whether some host lacks this variable, or has another value. in_effect: the variables of each host."""
+    return any(name not in host_variables or host_variables[name] != value for host_variables in in_effect)

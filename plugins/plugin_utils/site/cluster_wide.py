@@ -68,14 +68,15 @@ CONVERTERS = {"bool": boolean, "list": as_list, "dict": as_dict}
 @cache
 def cluster_wide(*, stacked: bool) -> dict[str, tuple[str, ...]]:
     """The groups that use each cluster-wide variable."""
-    found = {name: (PLANES,) for name in role_arguments.all_options() if stacked and STACKED_ETCD.fullmatch(name)}
-    own = {
-        name: (PLANES,) if OWN_CA.fullmatch(name) else groups
-        for role, groups in SCOPES.items()
-        for name in role_arguments.options_of(role, role_arguments.ROLES)
-        if (role == "kube_inputs" or name.startswith(role)) and not PER_HOST.fullmatch(name)
-    }
-    return {**found, **own}
+    users: dict[str, tuple[str, ...]] = {}
+    if stacked:
+        users = {name: (PLANES,) for name in role_arguments.all_options() if STACKED_ETCD.fullmatch(name)}
+    for role, groups in SCOPES.items():
+        for name in role_arguments.options_of(role, role_arguments.ROLES):
+            belongs_to_role = role == "kube_inputs" or name.startswith(role)
+            if belongs_to_role and not PER_HOST.fullmatch(name):
+                users[name] = (PLANES,) if OWN_CA.fullmatch(name) else groups
+    return users
 
 
 def _as_text(value: Any) -> Any:

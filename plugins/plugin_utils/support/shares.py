@@ -54,6 +54,21 @@ def _choose(needs: Mapping[str, int], required: Sequence[str], optional: Sequenc
     return [name for name, total in zip(ranked, totals) if total <= room or name in required]
 
 
+def _divide(needs: Mapping[str, int], room: int) -> dict[str, int]:
+    needed = sum(needs.values())
+    shares = {}
+    for name, need in needs.items():
+        if needed > room:
+            # Half is divided equally, so that each host still has room for its configuration.
+            equal_share = room // len(needs)
+            proportional_share = room * need // needed
+            shares[name] = (equal_share + proportional_share) // 2
+        else:
+            share_of_surplus = (room - needed) // len(needs)
+            shares[name] = need + share_of_surplus
+    return shares
+
+
 def host_shares(status: Facts, unreachable: Collection[str], limit: int) -> dict[str, int]:
     """The bytes for each host that is collected. status: the document of the playbook status."""
     roles = {host["name"]: host["roles"] for host in status["hosts"] if host["name"] not in unreachable}
@@ -62,15 +77,15 @@ def host_shares(status: Facts, unreachable: Collection[str], limit: int) -> dict
     failing = [name for name in failing_hosts(status) if name in roles]
     needs = dict.fromkeys(roles, OTHER_BYTES) | dict.fromkeys(failing, FAILING_BYTES)
     needs |= dict.fromkeys(planes, CONTROL_PLANE_BYTES)
-    healthy = workers.difference(failing)
-    sample = [name for name in dict.fromkeys([*_named(status, "warn"), *roles]) if name in healthy][:SAMPLE]
-    required = [name for name in roles if name not in workers]
-    required += [name for name in failing if name in workers][:FEWEST] + sample[:FEWEST]
+
+    healthy_workers = workers.difference(failing)
+    warned_first = dict.fromkeys([*_named(status, "warn"), *roles])
+    sample = [name for name in warned_first if name in healthy_workers][:SAMPLE]
+    non_workers = [name for name in roles if name not in workers]
+    failing_workers = [name for name in failing if name in workers]
+    required = [*non_workers, *failing_workers[:FEWEST], *sample[:FEWEST]]
+
     room = int(limit * (1 - API_SHARE))
     chosen = _choose(needs, required, [*failing, *sample], room)
-    room = max(room - HOST_OVERHEAD * len(chosen), room // 2)
-    needed = sum(needs[name] for name in chosen)
-    if needed > room:
-        # Half is divided equally, so that each host still has room for its configuration.
-        return {name: (room // len(chosen) + room * needs[name] // needed) // 2 for name in chosen}
-    return {name: needs[name] + (room - needed) // len(chosen) for name in chosen}
+    room_for_content = max(room - HOST_OVERHEAD * len(chosen), room // 2)
+    return _divide({name: needs[name] for name in chosen}, room_for_content)

@@ -51,22 +51,25 @@ def excuse_unfinished(
     unjoined = {row["subject"] for row in rows if row["status"] == "fail" and _is(row, "nodes", "not in the cluster")}
     recorded = {host for entry in unfinished if entry.operation.path in OUT_OF_SERVICE for host in entry.stages}
     waiting = {host for host in unjoined | recorded if not run.may_have_changed(host)}
-    joining = unjoined.union(*(entry.stages for entry in unfinished if entry.operation.name == "join")) & waiting
+    recorded_joins = {host for entry in unfinished if entry.operation.name == "join" for host in entry.stages}
+    has_waiting_join = not waiting.isdisjoint(unjoined | recorded_joins)
 
     def is_excused(row: Result) -> bool:
         if _is(row, "nodes", "runs "):
             return row["subject"] not in run.joined
+        if row["subject"] in waiting:
+            return True
         # A run that has joined a node may have left these itself.
         is_join_secret = row["check"] in JOIN_SECRETS and not run.joined
         # An etcd member has no name until it has started.
-        return row["subject"] in waiting or (bool(joining) and (is_join_secret or _is(row, "etcd", "never started")))
+        return has_waiting_join and (is_join_secret or _is(row, "etcd", "never started"))
 
-    return [
-        {**row, "status": "warn"}
-        if run.playbook not in STRICT and row["status"] == "fail" and is_excused(row)
-        else dict(row)
-        for row in rows
-    ]
+    results = []
+    for row in rows:
+        may_be_excused = run.playbook not in STRICT and row["status"] == "fail"
+        status = "warn" if may_be_excused and is_excused(row) else row["status"]
+        results.append({**row, "status": status})
+    return results
 
 
 def due_after_site(playbook: str, plan: Result, layout: Result) -> list[str]:
