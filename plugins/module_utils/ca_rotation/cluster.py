@@ -74,15 +74,25 @@ def _tolerant(parse: Any, value: Any) -> Any:
 
 def read_cluster(api: KubeApi) -> dict[str, Any]:
     """Only names, key IDs and fingerprints. The fields are those of ClusterObjects."""
-    bundles = {f"{kind} {name_of(one)}": _bundled(one) for kind, path in CA_BUNDLES.items() for one in api.pages(path)}
-    issued = (base64_text(mapping(one.get("status")).get("certificate")) for one in api.pages(REQUESTS))
+    bundles = {}
+    for kind, path in CA_BUNDLES.items():
+        for holder in api.pages(path):
+            if bundled := _bundled(holder):
+                bundles[f"{kind} {name_of(holder)}"] = bundled
+    nodes = [read_node(node) for node in api.pages(node_path())]
+    token_secrets = {name_of(secret): _signer_of(secret) for secret in _secrets(api, TOKEN_SECRET)}
+    tls_secrets = {name_of(secret): _authority_of(secret) for secret in _secrets(api, TLS_SECRET)}
+    signed: list[str] = []
+    for request in api.pages(REQUESTS):
+        chain = base64_text(mapping(request.get("status")).get("certificate"))
+        signed += pem.blocks(chain)[:1]
     return {
-        "nodes": {node.name: node.ready for node in map(read_node, api.pages(node_path()))},
-        "token_secrets": {name_of(one): _signer_of(one) for one in _secrets(api, TOKEN_SECRET)},
-        "tls_secrets": {name_of(one): _authority_of(one) for one in _secrets(api, TLS_SECRET)},
-        "bundles": {name: found for name, found in bundles.items() if found},
-        "signed": [block for text in issued for block in pem.blocks(text)[:1]],
-        "credentials": [_credential(one["metadata"]) for one in api.pages(ISSUED_ACCOUNTS)],
+        "nodes": {node.name: node.ready for node in nodes},
+        "token_secrets": token_secrets,
+        "tls_secrets": tls_secrets,
+        "bundles": bundles,
+        "signed": signed,
+        "credentials": [_credential(account["metadata"]) for account in api.pages(ISSUED_ACCOUNTS)],
     }
 
 

@@ -82,22 +82,27 @@ class RenewalHost:
         settings = self._settings
         locations = certificate_locations(settings.roles, settings.api_port)
         pods = read_status(StaticPodHost()) if CONTROL_PLANE in settings.roles else None
+        stopped_pods = tuple(pods.stopped) if pods else ()
+        certificates, cas = [], {}
+        for location in locations:
+            if location.renewed_by in (KUBEADM, ON_ETCD) and (certificate := self._certificate(location)):
+                certificates.append(certificate)
+            if location.kind == CA and (ca := self._ca(location)):
+                cas[location.name] = ca
+        marker = read_marker(self._host) or {}
+        is_node = CONTROL_PLANE in settings.roles or WORKER in settings.roles
         return RenewalFacts(
-            certificates=tuple(
-                certificate
-                for location in locations
-                if location.renewed_by in (KUBEADM, ON_ETCD) and (certificate := self._certificate(location))
-            ),
-            cas={location.name: ca for location in locations if location.kind == CA and (ca := self._ca(location))},
+            certificates=tuple(certificates),
+            cas=cas,
             started=start_times(COMPONENTS),
-            stopped_pods=tuple(pods.stopped) if pods else (),
-            marker=str((read_marker(self._host) or {}).get("action") or ""),
-            kubelet=self._kubelet() if {CONTROL_PLANE, WORKER} & set(settings.roles) else None,
+            stopped_pods=stopped_pods,
+            marker=str(marker.get("action") or ""),
+            kubelet=self._kubelet() if is_node else None,
             backups=tuple(self.backups()),
             is_rotating=self._host.exists(ROTATION_RECORD),
             second_manifests=read_second_manifests(Host()) if pods else (),
             damaged_keys=tuple(read_damaged_keys(self._host)),
-            is_fenced=bool(pods and pods.stopped) and is_fenced(Host()),
+            is_fenced=bool(stopped_pods) and is_fenced(Host()),
         )
 
     def _certificate(self, location: CertificateLocation) -> InstalledCertificate | None:

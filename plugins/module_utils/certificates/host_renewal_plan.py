@@ -218,33 +218,42 @@ def _restart_refusals(facts: RenewalFacts) -> Iterator[str]:
 
 
 def plan_host_renewal(facts: RenewalFacts, request: RenewalRequest, roles: Sequence[str]) -> HostRenewalPlan:
-    due = [
-        DueCertificate(one.location, reason, missing_names(one, request))
-        for one in facts.certificates
-        if (reason := due_reason(one, request))
-    ]
-    renew = tuple(one for one in due if one.location.renewed_by == KUBEADM)
-    copied = tuple(one for one in due if one.location.renewed_by == ON_ETCD)
+    is_control_plane = CONTROL_PLANE in roles
+    due = []
+    for certificate in facts.certificates:
+        if reason := due_reason(certificate, request):
+            due.append(DueCertificate(certificate.location, reason, missing_names(certificate, request)))
+    renew = tuple(certificate for certificate in due if certificate.location.renewed_by == KUBEADM)
+    copied = tuple(certificate for certificate in due if certificate.location.renewed_by == ON_ETCD)
+    expired = [certificate for certificate in facts.certificates if certificate.expires <= request.now]
+
     stale = _stale_pods(facts)
-    restarts = {name for one in (*renew, *copied) for name in one.location.restarts} | {*stale, *facts.stopped_pods}
-    if ETCD in restarts and CONTROL_PLANE in roles:
+    restarts = {*stale, *facts.stopped_pods}
+    for replaced in (*renew, *copied):
+        restarts.update(replaced.location.restarts)
+    if ETCD in restarts and is_control_plane:
         # While its etcd member restarts, an API server hangs for half a minute and holds up the kubelet too.
         restarts.add(API)
-    kubelet = _kubelet_action(facts, request, CONTROL_PLANE in roles)
     is_fenced = facts.must_stay_stopped
-    obstacles = _restart_refusals(facts) if restarts and not is_fenced else ()
+    if is_fenced:
+        restarts.clear()
+
+    kubelet = _kubelet_action(facts, request, is_control_plane)
+    obstacles = _restart_refusals(facts) if restarts else ()
+    refusals = [*_refusals(facts, request, renew, kubelet), *obstacles]
+    is_joining = facts.marker == JOIN and is_control_plane
     return HostRenewalPlan(
         renew=renew,
         copied=copied,
-        restarts=tuple(name for name in COMPONENTS if name in restarts and not is_fenced),
+        restarts=tuple(name for name in COMPONENTS if name in restarts),
         stale=stale,
         interrupted=facts.marker == MARKER_ACTION and not is_fenced,
         kubelet=kubelet,
         backups=facts.backups,
-        expired=tuple(one.location.name for one in facts.certificates if one.expires <= request.now),
-        refusals=tuple(dict.fromkeys([*_refusals(facts, request, renew, kubelet), *obstacles])),
+        expired=tuple(certificate.location.name for certificate in expired),
+        refusals=tuple(dict.fromkeys(refusals)),
         is_fenced=is_fenced,
-        is_fresh=not facts.certificates or (facts.marker == JOIN and CONTROL_PLANE in roles),
+        is_fresh=not facts.certificates or is_joining,
     )
 
 

@@ -138,27 +138,47 @@ def plan_renewal(
     api_down = bool(api_error) and not any(host.api_usable for host in control_planes)
     expired = any(host.expired for host in ordered)
     has_steps = any(host.all_steps for host in ordered)
-    mode = (EXPIRED if expired else ROLLING) if has_steps else NOTHING
+    mode = NOTHING
     refusals = [refusal for host in ordered for refusal in _host_refusals(host)]
     if has_steps:
+        mode = EXPIRED if expired else ROLLING
         refusals += _other_causes(ordered, api_down, expired, api_error)
+
     voters = [host for host in hosts if ETCD in host.roles]
-    spare = sum(host.can_start for host in voters) - quorum(len(voters))
-    files_only = api_down and expired and (spare < 0 or any(host.needs("fenced") for host in hosts))
-    restarts_etcd = not api_down or spare > 0 or (allow_downtime and all(host.can_start for host in voters))
+    spare_voters = sum(host.can_start for host in voters) - quorum(len(voters))
+    all_voters_can_start = all(host.can_start for host in voters)
+    has_fenced_host = any(host.needs("fenced") for host in hosts)
+    files_only = api_down and expired and (spare_voters < 0 or has_fenced_host)
+    restarts_etcd = not api_down or spare_voters > 0 or (allow_downtime and all_voters_can_start)
+
     groups = _groups(ordered, mode == EXPIRED, files_only=files_only) if has_steps else {}
     affected = tuple(dict.fromkeys(name for names in groups.values() for name in names))
     if affected:
-        groups |= {"kube_renew": affected} | ({"kube_renew_dead": affected} if api_down else {})
-    checked = [host for host in hosts if host.plan is not None]
-    source = next((host.name for host in checked if ETCD in host.roles and CONTROL_PLANE not in host.roles), "")
+        groups["kube_renew"] = affected
+    if affected and api_down:
+        groups["kube_renew_dead"] = affected
+    etcd_source = next((host.name for host in hosts if host.plan is not None and _is_etcd_machine(host)), "")
+
     report = _report(ordered, mode, api_down)
-    report += [FILES_ONLY] if files_only else [ETCD_STAYS] if expired and not restarts_etcd and not source else []
-    checked_first = _checked_first(ordered, mode)
-    restarting = _restarting(ordered, mode)
+    if files_only:
+        report.append(FILES_ONLY)
+    elif expired and not restarts_etcd and not etcd_source:
+        report.append(ETCD_STAYS)
     return RenewalPlan(
-        mode, api_down, tuple(report), tuple(refusals), groups, source, checked_first, restarts_etcd, restarting
+        mode=mode,
+        api_down=api_down,
+        report=tuple(report),
+        refusals=tuple(refusals),
+        groups=groups,
+        etcd_source=etcd_source,
+        checked_first=_checked_first(ordered, mode),
+        restarts_etcd=restarts_etcd,
+        restarting=_restarting(ordered, mode),
     )
+
+
+def _is_etcd_machine(host: HostRenewal) -> bool:
+    return ETCD in host.roles and CONTROL_PLANE not in host.roles
 
 
 def _restarting(hosts: Sequence[HostRenewal], mode: str) -> tuple[str, ...]:
@@ -169,10 +189,11 @@ def _restarting(hosts: Sequence[HostRenewal], mode: str) -> tuple[str, ...]:
 def _checked_first(hosts: Sequence[HostRenewal], mode: str) -> tuple[str, ...]:
     """The hosts that restart something. Empty if the run repairs a host, which may make the other restarts safe."""
     restarting = [host for host in hosts if host.needs("restarts")]
-    is_repair = any(host.drained_on or host.needs("interrupted") for host in hosts) or any(
-        CONTROL_PLANE in host.roles and not host.api_ready for host in restarting
-    )
-    return tuple(host.name for host in restarting) if mode == ROLLING and not is_repair else ()
+    resumes = any(host.drained_on or host.needs("interrupted") for host in hosts)
+    repairs_api_server = any(CONTROL_PLANE in host.roles and not host.api_ready for host in restarting)
+    if mode != ROLLING or resumes or repairs_api_server:
+        return ()
+    return tuple(host.name for host in restarting)
 
 
 def _host_refusals(host: HostRenewal) -> list[str]:
@@ -215,16 +236,11 @@ def _groups(hosts: Sequence[HostRenewal], files_first: bool, *, files_only: bool
         return tuple(host.name for host in hosts if role in host.roles and host.needs(*parts))
 
     due = set(with_role(CONTROL_PLANE, "renew", "carried", "restarts", "interrupted", "kept"))
-    control_planes = tuple(
-        host.name for host in hosts if host.name in due or (host.plan is not None and host.drained_on)
-    )
-    machines = tuple(
-        host.name
-        for host in hosts
-        if ETCD in host.roles and CONTROL_PLANE not in host.roles and host.needs("renew", "restarts", "kept")
-    )
+    still_drained = {host.name for host in hosts if host.plan is not None and host.drained_on}
+    control_planes = tuple(host.name for host in hosts if host.name in due or host.name in still_drained)
+    machines = tuple(host.name for host in hosts if _is_etcd_machine(host) and host.needs("renew", "restarts", "kept"))
     workers = tuple(host.name for host in hosts if host.plan and host.plan["kubelet"] == JOIN)
-    files = {
+    groups = {
         "kube_renew_etcd_files": machines if files_first else (),
         "kube_renew_files": with_role(CONTROL_PLANE, "renew", "carried", "kubelet") if files_first else (),
     }
@@ -234,8 +250,11 @@ def _groups(hosts: Sequence[HostRenewal], files_first: bool, *, files_only: bool
         "kube_renew_kubelet": with_role(CONTROL_PLANE, "kubelet"),
         "kube_renew_worker": workers,
     }
-    idle = {host.name for host in hosts if files_only or (host.expired and not host.can_start)}
-    return files | {group: tuple(name for name in names if name not in idle) for group, names in restarts.items()}
+    cannot_start = {host.name for host in hosts if host.expired and not host.can_start}
+    for group, names in restarts.items():
+        startable = tuple(name for name in names if name not in cannot_start)
+        groups[group] = () if files_only else startable
+    return groups
 
 
 def _report(hosts: Sequence[HostRenewal], mode: str, api_down: bool) -> list[str]:

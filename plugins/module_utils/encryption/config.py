@@ -150,20 +150,23 @@ def _kinds(entry: Any) -> list[str]:
 def _keys(entry: Any, where: str) -> dict[str, str]:
     """The secrets of an entry's providers, by key name."""
     kinds = _kinds(entry)
-    if not set(kinds) - {"identity"} or set(kinds) - {"identity", SECRETBOX, *AES_PROVIDERS}:
+    encrypting = set(kinds) - {"identity"}
+    unsupported = encrypting - {SECRETBOX, *AES_PROVIDERS}
+    if unsupported or not encrypting:
         raise RefusedError(
             "Only secretbox and AES keys can be rotated",
             where=where,
             found=f"providers {', '.join(map(str, kinds)) or 'none'}",
             next_step=_ROTATE_MANUALLY,
         )
-    listed = [
-        (str(key["name"]) if kind == SECRETBOX else f"{kind}:{key['name']}", str(key["secret"]))
-        for kind, provider in zip(kinds, entry["providers"])
-        for key in (provider[kind] or {}).get("keys") or []
-    ]
+    listed = []
+    for kind, provider in zip(kinds, entry["providers"]):
+        prefix = "" if kind == SECRETBOX else f"{kind}:"
+        for key in (provider[kind] or {}).get("keys") or []:
+            listed.append((f"{prefix}{key['name']}", str(key["secret"])))
     found = dict(listed)
-    if kinds[0] == "identity" or not found or len(found) != len(listed):
+    has_duplicates = len(found) != len(listed)
+    if kinds[0] == "identity" or not found or has_duplicates:
         raise RefusedError(
             "The keys in the encryption configuration have duplicate names, or none of them is used for encryption",
             where=where,

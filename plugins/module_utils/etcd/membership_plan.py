@@ -228,20 +228,31 @@ def _plan_target(current: Cluster, request: TargetRequest) -> MembershipPlan:
     return plan_steps(current, steps)
 
 
+def _unwanted_members(state: Cluster, request: TargetRequest) -> list[Member]:
+    """The members that are not in the target, and then those that run under another name than the target's."""
+    wanted_urls = {frozenset(target.peer_urls) for target in request.members}
+    urls_by_name = {target.name: frozenset(target.peer_urls) for target in request.members}
+    surplus, misnamed = [], []
+    for member in state.members:
+        urls = frozenset(member.peer_urls)
+        if member.id in request.force_remove or urls not in wanted_urls:
+            surplus.append(member)
+        elif member.started and urls_by_name.get(member.name) != urls:
+            misnamed.append(member)
+    return [*surplus, *misnamed]
+
+
 def _next_steps(state: Cluster, request: TargetRequest) -> list[MembershipStep]:
     """The steps for the next member: first learners and failed members, then new ones, then surplus ones."""
-    urls = {frozenset(m.peer_urls) for m in request.members}
-    names = {m.name: frozenset(m.peer_urls) for m in request.members}
-    unwanted = [m for m in state.members if m.id in request.force_remove or frozenset(m.peer_urls) not in urls]
-    unwanted += [
-        m for m in state.members if m not in unwanted and m.started and names.get(m.name) != frozenset(m.peer_urls)
-    ]
+    unwanted = _unwanted_members(state, request)
     order = sorted(unwanted, key=lambda m: (not m.learner, m.healthy, m.leader, m.name, m.id))
-    missing = [w for w in request.members if member_by_urls(Cluster(_without(state, unwanted)), w.peer_urls) is None]
+    staying = Cluster(_without(state, unwanted))
+    missing = [target for target in request.members if member_by_urls(staying, target.peer_urls) is None]
     # A member that blocks a new one is removed before it. A healthy one that is merely surplus is removed after it.
-    first = [m for m in order if m.learner or not m.healthy or any(_conflicts_with(m, w) for w in missing)]
-    if first:
-        return _steps_to_remove(state, first[0], unwanted, request)
+    for member in order:
+        blocks_new_member = any(_conflicts_with(member, target) for target in missing)
+        if member.learner or not member.healthy or blocks_new_member:
+            return _steps_to_remove(state, member, unwanted, request)
     for member in state.members:
         if member.learner or not member.started:
             own = next(w for w in request.members if set(w.peer_urls) == set(member.peer_urls))

@@ -174,16 +174,18 @@ def parse_cluster(inputs: RemovalInputs) -> ClusterFacts:
     hosts = {name: _host(inputs, name) for name in known if name in checked or name in inputs.names}
     # Hosts that stay come first: their view of etcd and the VIP takes precedence.
     order = sorted(hosts, key=lambda name: (name in inputs.names, name))
-    facts = [host.facts for name in order if (host := hosts[name]).facts]
-    holders = [
-        name for name in order if _has_address(hosts[name].facts, inputs.vip) and LOAD_BALANCER in hosts[name].roles
-    ]
+    ordered_hosts = [hosts[name] for name in order]
+    facts = [host.facts for host in ordered_hosts if host.facts]
+    etcd_views = [node.etcd for node in facts if node.etcd]
+    balancers = [name for name in order if LOAD_BALANCER in hosts[name].roles]
+    holders = [name for name in balancers if _has_address(hosts[name].facts, inputs.vip)]
+    # Only without load balancers can the endpoint be a control plane's own address.
     planes = () if inputs.groups.get(LOAD_BALANCER) else inputs.groups.get(CONTROL_PLANE, ())
     addresses = {name: inputs.addresses.get(name, "") for name in planes}
     return ClusterFacts(
         hosts=hosts,
         nodes=_nodes(inputs.cluster),
-        etcd_status=merge_etcd_status(node.etcd for node in facts if node and node.etcd),
+        etcd_status=merge_etcd_status(etcd_views),
         live_apis=inputs.live_apis,
         live_balancers=frozenset(name for name, result in inputs.balancers.items() if result.get("servers")),
         vip_holder=holders[0] if holders else "",

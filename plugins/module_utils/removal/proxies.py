@@ -25,21 +25,25 @@ def proxy_inputs(request: RemovalRequest, turn: str, proxies: Sequence[str]) -> 
     A load balancer's proxy is reconfigured with its VIP, and site adds a replacement to all proxies.
     """
     leaving = request.leaving(CONTROL_PLANE)
-    planners = [*reachable_hosts(request), *([request.replacement] if joins_first(request) else [])]
+    planners = list(reachable_hosts(request))
+    if joins_first(request):
+        planners.append(request.replacement)
     if not (leaving and proxies and planners):
         return {}
     others = {*request.names, request.replacement, *request.staying(LOAD_BALANCER), *request.due}
     nodes = [name for name in proxies if name not in others]
-    read = [planners[0], *(name for name in nodes if not _has_failed(request, name))]
+    responding = [name for name in nodes if not _has_failed(request, name)]
     # site has planned the join by then, with these backends. The machine is dead, so it gets no connections anyway.
     keeps_backend = request.replaces_itself and turn == MIDDLE
+    all_stay = all(machine.state in STAYING for machine in leaving)
+    alive = [machine.name for machine in leaving if machine.state == ALIVE]
     return {
         # The first host has the plan of the removal. Hosts that did not respond to it are not tried again.
-        "read": list(dict.fromkeys(read)),
+        "read": list(dict.fromkeys([planners[0], *responding])),
         "nodes": nodes,
-        "turn": "" if keeps_backend or all(machine.state in STAYING for machine in leaving) else turn,
-        "changed": list(filter(None, (*request.names, request.replacement))),
-        "serving": [one.name for one in leaving if one.state == ALIVE and one.name in request.cluster.live_apis],
+        "turn": "" if keeps_backend or all_stay else turn,
+        "changed": [name for name in (*request.names, request.replacement) if name],
+        "serving": [name for name in alive if name in request.cluster.live_apis],
     }
 
 

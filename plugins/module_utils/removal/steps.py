@@ -220,12 +220,14 @@ def _balancers_to_configure(request: RemovalRequest) -> list[str]:
 def _outdated_control_planes(request: RemovalRequest) -> list[str]:
     """Control planes whose API server is configured with a removed external etcd machine."""
     removed = [machine.address for machine in request.machines if machine.has_etcd_service and machine.address]
-    return [
-        name
-        for name in request.staying(CONTROL_PLANE)
-        if (facts := request.host(name).facts)
-        and any(f"//{bracketed(address)}:" in server for server in facts.kubernetes.etcd_servers for address in removed)
-    ]
+    url_parts = [f"//{bracketed(address)}:" for address in removed]
+    outdated = []
+    for name in request.staying(CONTROL_PLANE):
+        facts = request.host(name).facts
+        servers = facts.kubernetes.etcd_servers if facts else ()
+        if any(part in server for server in servers for part in url_parts):
+            outdated.append(name)
+    return outdated
 
 
 def _hosts_to_verify(request: RemovalRequest) -> list[str]:

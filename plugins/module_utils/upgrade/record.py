@@ -20,27 +20,32 @@ Event = Mapping[str, Any]
 def record(events: Sequence[Event]) -> dict[str, Any]:
     """Build the record from its events. A step's duration counts from the previous step on the same node."""
     start = next((event for event in events if event["event"] == "started"), {})
-    ended = next((event for event in reversed(events) if event["event"] in ("done", "failed")), None)
+    end = next((event for event in reversed(events) if event["event"] in ("done", "failed")), {})
+    snapshot_summary = next((event["summary"] for event in events if _is_snapshot(event)), "")
     plan = start.get("plan") or {}
     started = float(start.get("at") or 0.0)
+    ended, seconds = None, None
+    if end:
+        ended = format_time(float(end["at"]))
+        seconds = round(float(end["at"]) - started, 1)
     return {
         "cluster": start.get("cluster", ""),
         "operation": plan.get("operation", "upgrade"),
         "from": plan.get("running", []),
         "to": plan.get("target", ""),
         "began": format_time(started),
-        "ended": format_time(float(ended["at"])) if ended else None,
-        "seconds": round(float(ended["at"]) - started, 1) if ended else None,
-        "result": str(ended["event"]) if ended else "unfinished",
-        "problem": ended.get("problem", "") if ended else "",
-        "left": list(ended.get("left") or []) if ended else [],
+        "ended": ended,
+        "seconds": seconds,
+        "result": str(end.get("event", "unfinished")),
+        "problem": end.get("problem", ""),
+        "left": list(end.get("left") or []),
         "before": plan.get("before", {}),
-        "after": ended.get("after", {}) if ended else {},
+        "after": end.get("after", {}),
         "done_before": plan.get("done", []),
         "findings": start.get("findings", []),
-        "snapshot": next((step["summary"] for step in events if _is_snapshot(step)), ""),
+        "snapshot": snapshot_summary,
         "steps": _steps(events, started),
-        "availability": ended.get("availability") if ended else None,
+        "availability": end.get("availability"),
     }
 
 
