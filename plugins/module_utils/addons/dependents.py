@@ -153,21 +153,19 @@ class Dependents:
 
     def _gateways(self) -> Iterator[Finding]:
         classes = self._named("GatewayClass")
-        users = (
-            self._others(GATEWAY_API, "Gateway", lambda obj: obj["spec"]["gatewayClassName"] in classes)
-            if classes
-            else []
-        )
+        users = []
+        if classes:
+            users = self._others(GATEWAY_API, "Gateway", lambda obj: obj["spec"]["gatewayClassName"] in classes)
         yield from _blocker(users, "its GatewayClass is in use", "Give each Gateway another class, or delete it")
         own = {(obj["metadata"]["namespace"], obj["metadata"]["name"]) for obj in self._own if obj["kind"] == "Gateway"}
 
         def is_attached(route: Object) -> bool:
-            parents = (
-                one for one in field_at(route, "spec", "parentRefs") or () if one.get("kind", "Gateway") == "Gateway"
-            )
-            return any((one.get("namespace") or route["metadata"]["namespace"], one["name"]) in own for one in parents)
+            return any(gateway in own for gateway in _parent_gateways(route))
 
-        routes = [route for kind in (ROUTES if own else ()) for route in self._others(GATEWAY_API, kind, is_attached)]
+        routes = []
+        if own:
+            for kind in ROUTES:
+                routes += self._others(GATEWAY_API, kind, is_attached)
         yield from _blocker(routes, "its Gateway is in use", "Attach each route to another Gateway, or delete it")
 
     def _services(self) -> Iterator[Finding]:
@@ -178,3 +176,11 @@ class Dependents:
         yield from _blocker(
             users, "it serves Services of type LoadBalancer", "Change each Service's type, or delete it"
         )
+
+
+def _parent_gateways(route: Object) -> Iterator[tuple[str, str]]:
+    """The namespace and name of each Gateway that a route is attached to."""
+    for parent in field_at(route, "spec", "parentRefs") or ():
+        if parent.get("kind", "Gateway") == "Gateway":
+            namespace = parent.get("namespace") or route["metadata"]["namespace"]
+            yield namespace, parent["name"]

@@ -27,12 +27,13 @@ def parse_exemption(raw: Any, where: str) -> tuple[str, ...]:
 
 def denial_warnings(live: LiveObjects, addon: str, exempt: Sequence[str]) -> list[str]:
     """A policy leaves running pods alone, so the damage would show only on the next new node or rollout."""
-    denied = [
-        title(obj)
-        for obj in live.list("apps/v1", "DaemonSet")
-        if any(field_at(container, "securityContext", "privileged") for container in containers(obj))
-        and not any(fnmatchcase(obj["metadata"]["namespace"], pattern) for pattern in exempt)
-    ]
+    denied = []
+    for daemon_set in live.list("apps/v1", "DaemonSet"):
+        namespace = daemon_set["metadata"]["namespace"]
+        is_exempt = any(fnmatchcase(namespace, pattern) for pattern in exempt)
+        privileges = [field_at(container, "securityContext", "privileged") for container in containers(daemon_set)]
+        if any(privileges) and not is_exempt:
+            denied.append(title(daemon_set))
     if not denied:
         return []
     return [

@@ -102,6 +102,11 @@ class Scope:
 
     def select(self, entries: Iterable[Mapping[str, Any]]) -> list[Any]:
         """Fill in the entries whose optional `when` holds. A substitution may yield a list of entries."""
-        kept = [entry for entry in entries if self.holds(entry.get("when") or "")]
-        filled = self.fill([{key: value for key, value in entry.items() if key != "when"} for entry in kept])
-        return [one for entry in filled for one in (entry if isinstance(entry, list) else [entry])]
+        kept = []
+        for entry in entries:
+            if self.holds(entry.get("when") or ""):
+                kept.append({key: value for key, value in entry.items() if key != "when"})
+        selected = []
+        for filled in self.fill(kept):
+            selected += filled if isinstance(filled, list) else [filled]
+        return selected

@@ -91,13 +91,21 @@ def changed_settings(before: Mapping[str, Any], after: Mapping[str, Any], *, has
 
     A dump lists every plugin that the binary runs, so a plugin that only one of them has is obsolete or disabled.
     """
-    old, new = (effective(dump, has_docker_certs=has_docker_certs) for dump in (before, after))
-    unused = set(before.get("plugins", ())) ^ set(after.get("plugins", ()))
-    return {
-        key: old[key] if key in old else type(new[key])()
-        for key in sorted({*old, *new})
-        if (old.get(key) or None) != (new.get(key) or None) and not (key[0] == "plugins" and key[1] in unused)
-    }
+    old = effective(before, has_docker_certs=has_docker_certs)
+    new = effective(after, has_docker_certs=has_docker_certs)
+    unused_plugins = set(before.get("plugins", ())) ^ set(after.get("plugins", ()))
+    changed = {}
+    for key in sorted({*old, *new}):
+        # An empty value means the same as none.
+        is_same = (old.get(key) or None) == (new.get(key) or None)
+        if is_same or (key[0] == "plugins" and key[1] in unused_plugins):
+            continue
+        if key in old:
+            changed[key] = old[key]
+        else:
+            empty_value = type(new[key])()
+            changed[key] = empty_value
+    return changed
 
 
 def is_secret(key: Key, value: Any) -> bool:

@@ -98,12 +98,21 @@ def read_member(host: Host) -> Document:
     program, *arguments = _words(host, pid, "cmdline") if pid else [""]
     if os.path.basename(program) != "etcd":
         return {}
-    settings, binary = parse_settings(arguments, _words(host, pid, "environ")), f"/proc/{pid}/exe"
-    usage, given = host.run([binary, "--help"]).text, parse_settings(arguments, [])
-    # etcd ignores an unknown variable, but would not start with the same setting as a flag.
-    known = {*re.findall(r"--([a-z0-9-]+)", usage), *given} if "--data-dir" in usage else set(settings)
-    shown = host.run(["systemctl", "show", "--value", "-p", "DropInPaths", UNIT]).out
+    binary = f"/proc/{pid}/exe"
+    settings = parse_settings(arguments, _words(host, pid, "environ"))
+    usage = host.run([binary, "--help"]).text
+    known = set(settings)
+    if "--data-dir" in usage:
+        # etcd ignores an unknown variable, but would not start with the same setting as a flag.
+        given_as_flags = parse_settings(arguments, [])
+        known = {*re.findall(r"--([a-z0-9-]+)", usage), *given_as_flags}
+    drop_ins = host.run(["systemctl", "show", "--value", "-p", "DropInPaths", UNIT]).out.split()
+    overrides = [path for path in drop_ins if OVERRIDE.search(host.read_text(path) or "")]
     owner = os.stat(host.real(f"/proc/{pid}"))
+    is_root = owner.st_uid == 0
+    is_other_user = not is_root and host.run(["id", "-u", "etcd"]).out.strip() != str(owner.st_uid)
+    manifests = host.visible_names(MANIFESTS) if kind == POD else []
+    server_certificate = host.read_text(settings.get("cert-file", "")) or ""
     return {
         "kind": kind,
         "is_managed": is_marked(host.read_text(ENVIRONMENT)) and host.exists(ETCD_UNIT),
@@ -112,13 +121,13 @@ def read_member(host: Host) -> Document:
         "settings": {name: value for name, value in settings.items() if name in known},
         "ignored": sorted(set(settings) - known),
         "owner": f"{owner.st_uid}:{owner.st_gid}",
-        "is_other_user": owner.st_uid != 0 and host.run(["id", "-u", "etcd"]).out.strip() != str(owner.st_uid),
-        "overrides": [path for path in shown.split() if OVERRIDE.search(host.read_text(path) or "")],
+        "is_other_user": is_other_user,
+        "overrides": overrides,
         "has_swap": bool(read_hardware(host)["swap"]),
-        "other_pods": [name for name in host.visible_names(MANIFESTS) if kind == POD and name != "etcd.yaml"],
+        "other_pods": [name for name in manifests if name != "etcd.yaml"],
         "cas": [_fingerprint(host, settings.get(name, "")) for name in CA_FLAGS],
         "ca_key": _ca_key(host, settings.get("trusted-ca-file", "")),
-        "names": sorted(names_of(host.read_text(settings.get("cert-file", "")) or "")),
+        "names": sorted(names_of(server_certificate)),
     }
 
 

@@ -32,13 +32,31 @@ def _common(values: Sequence[Any], hosts: Mapping[str, Variables]) -> Any:
     """The part that all values have, without what is specific to a host. None if there is no such part."""
     first = values[0]
     if all(isinstance(value, Mapping) for value in values):
-        names = [name for name in first if name not in MACHINE_ID and all(name in value for value in values)]
-        parts = {name: _common([value[name] for value in values], hosts) for name in names}
-        return {name: part for name, part in parts.items() if part is not None} or None
+        return _common_fields(values, hosts) or None
     if first and all(isinstance(value, list) for value in values):
-        shared = [entry for entry in first if all(entry in value for value in values)]
-        return [entry for entry in shared if not _names_a_host(entry, hosts)] or None
-    return first if all(value == first for value in values) and not _names_a_host(first, hosts) else None
+        return _common_entries(values, hosts) or None
+    are_equal = all(value == first for value in values)
+    return first if are_equal and not _names_a_host(first, hosts) else None
+
+
+def _common_fields(mappings: Sequence[Mapping[str, Any]], hosts: Mapping[str, Variables]) -> dict[str, Any]:
+    common = {}
+    for name in mappings[0]:
+        is_in_all = all(name in mapping for mapping in mappings)
+        if is_in_all and name not in MACHINE_ID:
+            part = _common([mapping[name] for mapping in mappings], hosts)
+            if part is not None:
+                common[name] = part
+    return common
+
+
+def _common_entries(lists: Sequence[list[Any]], hosts: Mapping[str, Variables]) -> list[Any]:
+    common = []
+    for entry in lists[0]:
+        is_in_all = all(entry in entries for entries in lists)
+        if is_in_all and not _names_a_host(entry, hosts):
+            common.append(entry)
+    return common
 
 
 def shared_variables(hosts: Mapping[str, Variables]) -> Variables:

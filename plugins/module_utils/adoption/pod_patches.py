@@ -111,32 +111,35 @@ def pod_patch(
     """
     pod, plain = pods
     spec, plain_spec = mapping(pod.get("spec")), mapping(plain.get("spec"))
-    main, default = (
-        main_container(component, pod),
-        _with_probe_hosts(component, main_container(component, plain), flags),
-    )
+    main = main_container(component, pod)
+    default = _with_probe_hosts(component, main_container(component, plain), flags)
     # kubeadm derives this from the timeouts of the run that writes the manifest.
     if "startupProbe" in default and "startupProbe" in main:
         default["startupProbe"]["failureThreshold"] = main["startupProbe"].get("failureThreshold")
     volumes, plain_volumes = _by("name", spec.get("volumes")), _by("name", plain_spec.get("volumes"))
     plain_mounts = _by("mountPath", default.get("volumeMounts"))
-    mounts = [
-        {**mount, **_changes(mount, plain_mounts.get(path, {}))}
-        for path, mount in _by("mountPath", main.get("volumeMounts")).items()
-        if path not in mounted
-        and not OPTIONAL_MOUNT.fullmatch(path)
-        and (mount, volumes.get(mount["name"])) != (plain_mounts.get(path), plain_volumes.get(mount["name"]))
-    ]
-    own = _changes(main, default, ("name", "image", "command", "args", "volumeMounts"))
-    own |= non_empty({"volumeMounts": mounts})
+    mounts = []
+    for path, mount in _by("mountPath", main.get("volumeMounts")).items():
+        if path in mounted or OPTIONAL_MOUNT.fullmatch(path):
+            continue
+        has_same_volume = volumes.get(mount["name"]) == plain_volumes.get(mount["name"])
+        if mount != plain_mounts.get(path) or not has_same_volume:
+            mounts.append({**mount, **_changes(mount, plain_mounts.get(path, {}))})
+
+    main_changes = _changes(main, default, ("name", "image", "command", "args", "volumeMounts"))
+    main_changes |= non_empty({"volumeMounts": mounts})
     sidecars = [container for container in rows(spec.get("containers")) if container != main]
-    starters = rows(spec.get("initContainers"))
-    used = [*mounts, *(mount for other in (*sidecars, *starters) for mount in rows(other.get("volumeMounts")))]
-    names = {mount.get("name") for mount in used}
+    containers = [{"name": component, **main_changes}, *sidecars] if main_changes else sidecars
+    init_containers = rows(spec.get("initContainers"))
+
+    used_volumes = {mount.get("name") for mount in mounts}
+    for container in (*sidecars, *init_containers):
+        used_volumes.update(mount.get("name") for mount in rows(container.get("volumeMounts")))
+    changed_volumes = [name for name, volume in volumes.items() if volume != plain_volumes.get(name)]
     lists = {
-        "containers": [values.container(each) for each in (*([{"name": component, **own}] if own else []), *sidecars)],
-        "initContainers": [values.container(each) for each in starters],
-        "volumes": [volume for name, volume in volumes.items() if name in names and volume != plain_volumes.get(name)],
+        "containers": [values.container(container) for container in containers],
+        "initContainers": [values.container(container) for container in init_containers],
+        "volumes": [volumes[name] for name in changed_volumes if name in used_volumes],
     }
     metadata = _changes(mapping(pod.get("metadata")), mapping(plain.get("metadata")), ("uid", "creationTimestamp"))
     return non_empty({"metadata": metadata, "spec": _changes(spec, plain_spec, lists) | non_empty(lists)})

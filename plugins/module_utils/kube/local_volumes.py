@@ -24,20 +24,23 @@ def read_local_volumes(
     list_objects: ListObjects, nodes: Mapping[str, Labels], names: Collection[str]
 ) -> list[dict[str, Any]]:
     """List the volumes that would be lost with the named nodes. `nodes` holds the labels of every node."""
-    volumes = [
-        volume
-        for volume in list_objects("/api/v1/persistentvolumes", {})
-        if (volume.get("status") or {}).get("phase") == "Bound"
-    ]
+    volumes = list_objects("/api/v1/persistentvolumes", {})
+    bound = [volume for volume in volumes if (volume.get("status") or {}).get("phase") == "Bound"]
     # A hostPath volume needs no node affinity. Its data is then wherever its pod runs.
-    floating = [volume for volume in volumes if "hostPath" in volume["spec"] and not _terms(volume)]
-    mounted = {
-        name: _claims(list_objects("/api/v1/pods", {"fieldSelector": f"spec.nodeName={name}"}))
-        for name in (names if floating else ())
-    }
-    found = [(volume, [name for name in names if _claim(volume) in mounted[name]]) for volume in floating]
-    found += [(volume, pinned_to(volume, nodes, names)) for volume in volumes]
-    return sorted((_describe(volume, holders) for volume, holders in found if holders), key=lambda one: one["claim"])
+    floating = [volume for volume in bound if "hostPath" in volume["spec"] and not _terms(volume)]
+    claims_by_node = {}
+    if floating:
+        for name in names:
+            pods = list_objects("/api/v1/pods", {"fieldSelector": f"spec.nodeName={name}"})
+            claims_by_node[name] = _claims(pods)
+    lost = []
+    for volume in floating:
+        if holders := [name for name in names if _claim(volume) in claims_by_node[name]]:
+            lost.append(_describe(volume, holders))
+    for volume in bound:
+        if holders := pinned_to(volume, nodes, names):
+            lost.append(_describe(volume, holders))
+    return sorted(lost, key=lambda volume: volume["claim"])
 
 
 def read_ceph_osds(list_objects: ListObjects, nodes: Mapping[str, Labels], names: Collection[str]) -> dict[str, Any]:

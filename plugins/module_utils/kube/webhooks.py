@@ -185,13 +185,16 @@ def _namespaces(hook: Object, names: Iterable[str], namespaces: Mapping[str, Lab
 
 
 def _covers(hook: Object, write: Write) -> bool:
-    return any(
-        {"*", write.group} & set(rule.get("apiGroups") or ())
-        and {"*", *write.operations} & set(rule.get("operations") or ())
-        and rule.get("scope", "*") in ("*", "Namespaced" if write.namespaces else "Cluster")
-        and any(_matches_resource(pattern, write.resource) for pattern in rule.get("resources") or ())
-        for rule in hook.get("rules") or ()
-    )
+    return any(_rule_covers(rule, write) for rule in hook.get("rules") or ())
+
+
+def _rule_covers(rule: Object, write: Write) -> bool:
+    scope = "Namespaced" if write.namespaces else "Cluster"
+    has_group = not {"*", write.group}.isdisjoint(rule.get("apiGroups") or ())
+    has_operation = not {"*", *write.operations}.isdisjoint(rule.get("operations") or ())
+    has_scope = rule.get("scope", "*") in ("*", scope)
+    has_resource = any(_matches_resource(pattern, write.resource) for pattern in rule.get("resources") or ())
+    return has_group and has_operation and has_scope and has_resource
 
 
 def _matches_resource(pattern: str, resource: str) -> bool:
@@ -209,14 +212,20 @@ def _read_backend(get: Get, namespace: str, name: str) -> Backend:
     if spec.get("type") == "ExternalName":
         return Backend(namespace, name, 0, {}, external_name=spec["externalName"])
     path = f"/apis/discovery.k8s.io/v1/namespaces/{namespace}/endpointslices"
-    # A dual-stack Service lists each pod once for each address family.
-    ready = {
-        (endpoint.get("targetRef") or {}).get("name") or endpoint["addresses"][0]
-        for one in _items(get, f"{path}?labelSelector=kubernetes.io%2Fservice-name%3D{name}")
-        for endpoint in one.get("endpoints") or []
-        if (endpoint.get("conditions") or {}).get("ready") is not False
-    }
-    return Backend(namespace, name, len(ready), spec.get("selector") or {})
+    slices = _items(get, f"{path}?labelSelector=kubernetes.io%2Fservice-name%3D{name}")
+    return Backend(namespace, name, _count_ready_pods(slices), spec.get("selector") or {})
+
+
+def _count_ready_pods(slices: Iterable[Object]) -> int:
+    """A dual-stack Service lists each pod once for each address family."""
+    ready = set()
+    for endpoint_slice in slices:
+        for endpoint in endpoint_slice.get("endpoints") or []:
+            conditions = endpoint.get("conditions") or {}
+            pod = endpoint.get("targetRef") or {}
+            if conditions.get("ready") is not False:
+                ready.add(pod.get("name") or endpoint["addresses"][0])
+    return len(ready)
 
 
 def _items(get: Get, path: str) -> Sequence[Object]:

@@ -36,13 +36,16 @@ def _is_disabled(cluster: Mapping[str, Any], addon: str) -> bool:
 
 def with_disabled_addons(documents: list[Document], stored: Mapping[str, Any]) -> list[Document]:
     """Disable in the documents every add-on that the stored ClusterConfiguration disables."""
-    disabled = {addon: {"disabled": True} for addon in ADDONS if _is_disabled(stored, addon)}
-    return [
-        {**document, **{addon: {**(document.get(addon) or {}), **value} for addon, value in disabled.items()}}
-        if document.get("kind") == "ClusterConfiguration"
-        else document
-        for document in documents
-    ]
+    disabled = [addon for addon in ADDONS if _is_disabled(stored, addon)]
+    updated = []
+    for document in documents:
+        changes = {}
+        if document.get("kind") == "ClusterConfiguration":
+            for addon in disabled:
+                settings = document.get(addon) or {}
+                changes[addon] = {**settings, "disabled": True}
+        updated.append({**document, **changes})
+    return updated
 
 
 def documents_for(action: str, documents: list[Document], read: Callable[[], Document] = read_stored) -> list[Document]:
