@@ -364,17 +364,28 @@ class _Planner:
         old = rotation.certificates[CLUSTER_CA][OLD] if rotation else self.facts.oldest(CLUSTER_CA)
         return [f"Finish before the old cluster CA expires, at {format_minute(expiry_of(old))}."] if old else []
 
+    def _due(self, part: str) -> list[str]:
+        """The hosts on which some stage of this run changes this part."""
+        return sorted({name for stage in self.stages for name in self.pending(stage, part)})
+
     def values(self) -> dict[str, Any]:
         facts = self.facts
         planes = [machine.name for machine in facts.having(CONTROL_PLANE)]
         down = [name for name in planes if self.outage or name in self.idle]
-        due = {part: {name for stage in self.stages for name in self.pending(stage, part)} for part in PARTS}
-        holders = {one.name for subject in self.subjects for one in facts.holders(subject)}
+        serving = [name for name in planes if name not in down]
+        holders = {machine.name for subject in self.subjects for machine in facts.holders(subject)}
         # No other operation can be finished before these hosts work again.
         is_emergency = self.outage or bool(facts.expired)
         # No safety check can pass either, unless only workers or monitors have an expired CA.
         servers = [machine.name for role in (CONTROL_PLANE, ETCD, LOAD_BALANCER) for machine in facts.having(role)]
         skips_checks = self.outage or any(name in facts.expired for name in servers)
+        skips_plane_checks = skips_checks or bool(down)
+        due_planes, due_members = self._due(CONTROL_PLANE), self._due(ETCD)
+        # Control planes that are down serve nothing, so the first pass neither checks nor drains them.
+        down_by_pass: dict[str, list[str]] = {PASS_OF[stage]: [] for stage in self.stages}
+        if self.stages:
+            down_by_pass[PASS_OF[self.stages[0]]] = down
+        may_lose_api = self.outage or len(planes) < QUORUM_SURVIVES
         return {
             "mode": self.mode,
             "subjects": list(self.subjects),
@@ -387,15 +398,14 @@ class _Planner:
             "balancers": [machine.name for machine in facts.having(LOAD_BALANCER)],
             "outage": self.outage,
             "emergency": is_emergency,
-            # These control planes skip the safety check and the drain in the first pass, because they serve nothing.
-            "down": {PASS_OF[stage]: down if stage == self.stages[0] else [] for stage in self.stages},
-            "undrained": [name for name in planes if name not in down] if facts.stage in PASS_OF else [],
-            "locked": planes if self.outage or len(planes) < QUORUM_SURVIVES else [],
+            "down": down_by_pass,
+            "undrained": serving if facts.stage in PASS_OF else [],
+            "locked": planes if may_lose_api else [],
             # These hosts are checked before the first change, and again before each restart.
-            "checked_planes": [] if down or skips_checks else sorted(due[CONTROL_PLANE]),
-            "checked_members": [] if skips_checks else sorted(due[ETCD]),
+            "checked_planes": [] if skips_plane_checks else due_planes,
+            "checked_members": [] if skips_checks else due_members,
             # The control planes that a local proxy must be able to spare. In an emergency, site cannot update one.
-            "restarting": [] if is_emergency else sorted(due[CONTROL_PLANE]),
+            "restarting": [] if is_emergency else due_planes,
             "restarts_etcd": ETCD in restarted_pods(self.subjects) and self._is_stacked(),
             "token_secrets": self._reissues_token_secrets(),
             "summary": self.summary(),

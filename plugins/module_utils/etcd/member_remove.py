@@ -51,14 +51,17 @@ def remove_member(
 
 def find_member(cluster: Cluster, name: str, member_id: str, peer_urls: Sequence[str]) -> Member | None:
     """Find the single member that matches the given ID, exact name and peer URLs. Empty criteria are ignored."""
-    found = [
-        member
-        for member in cluster.members
-        if (not member_id or int(member.id, 16) == int(member_id, 16))
-        and (not name or member.name == name or (bool(member_id) and not member.started))
-        and (not peer_urls or set(member.peer_urls) == set(peer_urls))
-    ]
-    same_id = [m for m in cluster.members if member_id and int(m.id, 16) == int(member_id, 16)]
+    found, same_id = [], []
+    for member in cluster.members:
+        has_id = bool(member_id) and int(member.id, 16) == int(member_id, 16)
+        if has_id:
+            same_id.append(member)
+        id_matches = has_id or not member_id
+        # A member has no name until it has started, so only its ID identifies it.
+        name_matches = not name or member.name == name or (has_id and not member.started)
+        urls_match = not peer_urls or set(member.peer_urls) == set(peer_urls)
+        if id_matches and name_matches and urls_match:
+            found.append(member)
     if len(found) > 1 or (same_id and not found):
         raise InputError(
             "The options do not identify exactly one etcd member",

@@ -9,11 +9,11 @@ unless the data comes from an unfinished bootstrap.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ..cluster.facts import NodeInfo
-from ..cluster.inputs import SiteInputs
+from ..cluster.inputs import HostInputs, SiteInputs
 from ..common.findings import Finding, fatal
 from ..common.host_choice import best_host
 from ..common.machine_roles import CONTROL_PLANE, ETCD
@@ -261,6 +261,17 @@ def plan_stacked_etcd(
     )
 
 
+def _member_urls(hosts: Sequence[HostInputs], actions: Mapping[str, str], status: EtcdStatus | None) -> tuple[str, ...]:
+    """The client URLs of the hosts that are members after this run."""
+    urls = []
+    for host in hosts:
+        is_planned = actions.get(host.name) in (*NEW_MEMBER, KEEP)
+        is_listed_by_etcd = status and status.at(host.node_ip)
+        if is_planned or is_listed_by_etcd:
+            urls.append(client_url(host.node_ip))
+    return tuple(urls)
+
+
 def plan_external_etcd(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], can_bootstrap: bool) -> SiteEtcdPlan:
     """can_bootstrap: nothing shows that there was a cluster before."""
     reader, status = best_status(inputs, nodes)
@@ -280,14 +291,17 @@ def plan_external_etcd(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], can_bo
             actions[host.name], new = member_action(host, node, status, can_bootstrap) if node else (UNREACHABLE, [])
         findings += new
     staying = [host for host in inputs.members(ETCD) if host.name not in inputs.etcd_remove]
-    endpoints = tuple(
-        client_url(host.node_ip)
-        for host in sorted(staying, key=lambda host: host.name)
-        if actions.get(host.name) in (*NEW_MEMBER, KEEP) or (status and status.at(host.node_ip))
-    )
+    staying_by_name = sorted(staying, key=lambda host: host.name)
+    endpoints = _member_urls(staying_by_name, actions, status)
+    inventory_urls = tuple(client_url(host.node_ip) for host in staying_by_name)
     members = [name for name in sorted(actions) if actions[name] in (BOOTSTRAP, KEEP)]
+    founders = members if BOOTSTRAP in actions.values() else []
+    joining = [name for name, node in nodes.items() if node.kubernetes.etcd_initial == JOINING]
     leaving = [name for name, action in actions.items() if action == LEAVE]
-    reader, unfinished = _reader(inputs, nodes, reader), status.unfinished if status else ()
+    reachable_leaving = [name for name in leaving if name in nodes]
+    lost = sorted(name for name in leaving if name not in nodes)
+    reader = _reader(inputs, nodes, reader)
+    unfinished = status.unfinished if status else ()
     if leaving and not reader:
         step = NextStep("Start etcd on a machine that stays, ", THEN_RERUN)
         findings.append(fatal("", "etcd-remove", "etcd responds on no remaining machine", step))
@@ -298,14 +312,14 @@ def plan_external_etcd(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], can_bo
         reader=reader,
         unfinished=unfinished,
         cleanup_host=reader if unfinished and JOIN in actions.values() else "",
-        joining=_busy_hosts(nodes, [name for name, node in nodes.items() if node.kubernetes.etcd_initial == JOINING]),
-        leave=_in_order([name for name in leaving if name in nodes], inputs, status),
-        lost={name: peer_url(inputs.hosts[name].node_ip) for name in sorted(leaving) if name not in nodes},
+        joining=_busy_hosts(nodes, joining),
+        leave=_in_order(reachable_leaving, inputs, status),
+        lost={name: peer_url(inputs.hosts[name].node_ip) for name in lost},
         order=_in_order([host.name for host in staying if host.name in nodes], inputs, status),
-        initial={name: peer_url(inputs.hosts[name].node_ip) for name in members if BOOTSTRAP in actions.values()},
+        initial={name: peer_url(inputs.hosts[name].node_ip) for name in founders},
         members=tuple(client_url(inputs.hosts[name].node_ip) for name in members),
         # Without any etcd machine in the play, the inventory is the only source for the members.
-        endpoints=endpoints or tuple(client_url(host.node_ip) for host in sorted(staying, key=lambda host: host.name)),
+        endpoints=endpoints or inventory_urls,
         outdated=_outdated(inputs, nodes, endpoints),
         restored=bool(inputs.rules.restores),
         findings=tuple(findings),

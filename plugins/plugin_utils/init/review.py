@@ -49,10 +49,11 @@ def preflight(
     results: Mapping[str, Mapping[str, Any]],
 ) -> list[Finding]:
     """variables, results: the inventory's variables and the result of node_info, by host."""
-    roles = {host: [role for role, group in GROUP_NAMES.items() if host in groups.get(group, ())] for host in variables}
-    hosts = {host: read_host(variables[host], results[host], own, True) for host, own in roles.items() if own}
-    for host in hosts.values():
-        host["firewall"] = host.pop("values")
+    hosts = {}
+    for host, own_variables in variables.items():
+        if roles := [role for role, group in GROUP_NAMES.items() if host in groups.get(group, ())]:
+            hosts[host] = read_host(own_variables, results[host], roles, True)
+            hosts[host]["firewall"] = hosts[host].pop("values")
     settings = _preflight_defaults() | dict(variables[groups[GROUP_NAMES["control_plane"]][0]])
     inputs = {
         "cluster": {name: settings[name] for name in CLUSTER if name in settings},
@@ -62,12 +63,14 @@ def preflight(
     }
     findings = find(inputs, {host: results[host]["node"] for host in hosts})
     addresses = {host: str(variables[host]["ansible_host"]) for host in hosts}
-    return [
-        with_correction(finding, name, variables.get(finding.host, settings).get(name))
-        if (name := invalid_variable(finding))
-        else finding
-        for finding in one_per_mistake(findings, addresses=addresses, defaults=(), ignored=())
-    ]
+    corrected = []
+    for finding in one_per_mistake(findings, addresses=addresses, defaults=(), ignored=()):
+        if name := invalid_variable(finding):
+            value = variables.get(finding.host, settings).get(name)
+            corrected.append(with_correction(finding, name, value))
+        else:
+            corrected.append(finding)
+    return corrected
 
 
 def _findings(proposal: Proposal) -> list[Finding]:
