@@ -72,7 +72,7 @@ BUGS = (
     Bug(
         "vip-stays-released",
         "A refused run does not start keepalived again",
-        Edit(f"{UTILS}/site/maintenance_abort.py", "has_run(vip), has_run(backend),", "False, has_run(backend),"),
+        Edit(f"{UTILS}/operation/maintenance_abort.py", "has_run(vip), has_run(backend),", "False, has_run(backend),"),
     ),
     Bug(
         "dead-peer-takes-vip",
