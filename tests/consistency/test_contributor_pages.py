@@ -84,9 +84,13 @@ def test_the_printed_test_passes_only_with_the_printed_check(
     assert set(topic.CHECKS) <= set(getattr(caller, table))
     (test_file,) = (path for path in paths if path.name.startswith("test_"))
     printed_test = define(test_code, runpy.run_path(str(test_file)))
+    printed_check = define(check_code, vars(topic))
+    # A contributor who follows the guide has already added the example.
+    others = [check for check in getattr(caller, table) if check.__name__ != printed_check.__name__]
+    monkeypatch.setattr(caller, table, others)
     with pytest.raises((AssertionError, ValueError)):
         printed_test()
-    monkeypatch.setattr(caller, table, (*getattr(caller, table), define(check_code, vars(topic))))
+    monkeypatch.setattr(caller, table, [*others, printed_check])
     printed_test()
 
 
