@@ -1,11 +1,22 @@
-"""`make docs`: generate the reference and index pages, the playbooks' usage comments, and the tables in other pages."""
+"""`make docs`: generate the reference and index pages, the tables in other pages, usage comments and completions."""
 
 from __future__ import annotations
 
 import sys
 from collections.abc import Callable
 
-from docs.reference import addons, figures, indexes, modules, playbooks, support, tables, unfinished, variables
+from docs.reference import (
+    addons,
+    completion,
+    figures,
+    indexes,
+    modules,
+    playbooks,
+    support,
+    tables,
+    unfinished,
+    variables,
+)
 from docs.reference.source import ROOT, fill
 
 DOCS, README = ROOT / "docs", ROOT / "README.md"
@@ -44,6 +55,7 @@ def main() -> int:
         (ROOT / name / "README.md").write_text(render())
     for name in playbooks.names():
         (playbooks.FOLDER / f"{name}.yml").write_text(playbooks.with_usage_comment(name))
+    completion.PATH.write_text(completion.render())
     README.write_text(figures.headlines(README.read_text()))
     for name in TABLES:
         (DOCS / name).write_text(with_tables(name))

@@ -7,6 +7,9 @@
 #   venv.sh newest                newest.txt, linked as .build/newest
 #   venv.sh newest --available    only checks that a suitable Python exists or can be installed
 #
+# Several checkouts may share a cached environment, so nothing in it names a checkout. .venv is a link to .build/venv,
+# which has links to the cached files, and this checkout's own bin/activate.
+#
 # It also runs on macOS, which has bash 3.2 and neither sha256sum nor flock.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -44,6 +47,49 @@ python_advice() {
     *rhel* | *fedora*) echo "Run: sudo dnf install python3.12" ;;
     *) echo "Install it with your package manager." ;;
     esac
+}
+
+# Writes .build/venv for the cached environment $1.
+write_checkout_environment() {
+    local cached=$1 own=.build/venv path name
+    rm -rf "$own"
+    mkdir -p "$own/bin" "$own/commands"
+    for path in "$cached"/*; do
+        [ "$path" = "$cached/bin" ] || ln -s "$path" "$own/"
+    done
+    ln -s "$cached"/bin/* "$own/bin/"
+    # Writing through this link would change the cached file.
+    rm -f "$own/bin/activate"
+    {
+        printf '. %s\n_quorum_kubeadm_root=%s\n' "$(quoted "$cached/bin/activate")" "$(quoted "$PWD")"
+        cat <<'END'
+# bash and zsh know this file's path, which is right even if the checkout has been moved or copied.
+_quorum_kubeadm_file=${BASH_SOURCE:-$0}
+case $_quorum_kubeadm_file in
+*.venv/bin/activate) _quorum_kubeadm_root=$(CDPATH="" cd "${_quorum_kubeadm_file%.venv/bin/activate}." >/dev/null && pwd) ;;
+esac
+unset _quorum_kubeadm_file
+PATH="$_quorum_kubeadm_root/.build/venv/commands:$PATH"
+[ -z "${BASH_VERSION:-}${ZSH_VERSION:-}" ] || . "$_quorum_kubeadm_root/requirements/completion.sh"
+END
+    } >"$own/bin/activate"
+    # An exported ANSIBLE_CONFIG would override the ansible.cfg of the user's own projects, so each command decides.
+    for name in ansible ansible-config ansible-doc ansible-inventory ansible-playbook; do
+        cat >"$own/commands/$name" <<'END'
+#!/bin/sh
+# Runs Ansible with this checkout's collection and ansible.cfg, unless the user has chosen another one.
+root=${0%/.build/venv/commands/*}
+[ -e ansible.cfg ] || export ANSIBLE_CONFIG="${ANSIBLE_CONFIG:-$root/ansible.cfg}"
+# Ansible looks here after the configured paths.
+export PYTHONPATH="${PYTHONPATH:+$PYTHONPATH:}$root/.build/collections"
+exec "$root/.build/venv/bin/${0##*/}" "$@"
+END
+        chmod +x "$own/commands/$name"
+    done
+}
+
+quoted() {
+    printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")"
 }
 
 if [ "$kind" = run ]; then
@@ -125,7 +171,17 @@ if [ ! -e "$home/.complete" ]; then
         fail "pip could not install requirements/$kind.txt. Behind a proxy, set HTTPS_PROXY or PIP_INDEX_URL. Then run make again."
     touch "$home/.complete"
 fi
-if [ "$(readlink "$link" || true)" != "$home" ]; then
+target=$home
+if [ "$link" = .venv ]; then
+    target=.build/venv
+    # Every make target runs this script, possibly while another one uses the environment.
+    stamp="$home $PWD $(cksum <requirements/venv.sh)"
+    if [ "$(cat "$target/.stamp" 2>/dev/null || true)" != "$stamp" ]; then
+        write_checkout_environment "$home"
+        echo "$stamp" >"$target/.stamp"
+    fi
+fi
+if [ "$(readlink "$link" || true)" != "$target" ]; then
     rm -rf "$link"
-    ln -s "$home" "$link"
+    ln -s "$target" "$link"
 fi

@@ -11,6 +11,9 @@ from hypothesis import settings
 # Tests parse the output of Ansible's default callback. Tests of the progress callback select it themselves.
 os.environ["ANSIBLE_STDOUT_CALLBACK"] = "default"
 
+# The commands that .venv/bin/activate adds would give every test this checkout's collection and ansible.cfg.
+os.environ["PATH"] = ":".join(path for path in os.get_exec_path() if not path.endswith("/.build/venv/commands"))
+
 # Importing Molecule would otherwise force colors on every Ansible process that a test starts.
 os.environ["ANSIBLE_FORCE_COLOR"] = "0"
 

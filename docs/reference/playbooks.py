@@ -12,7 +12,7 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.catalog import (
     Option,
-    Playbook,
+    PlaybookDescription,
     describe_options,
     names,
     names_by_topic,
@@ -33,7 +33,7 @@ ansible-playbook quorum.kubeadm.verify -i cluster -e output=json
 
 Every playbook runs like this, in a clone and with the installed collection. Separate the values of a list with commas.
 With `output=json`, a report is one line that starts with `{"PLAYBOOK":`. [How runs work](runs.md) explains the plan,
-`--check`, the run lock and resuming. Each playbook's file starts with a fuller description.
+`--check`, the run lock and resuming. In a terminal, [`help`](#help) lists the playbooks and explains each one.
 """
 OPTIONS_INTRO = """\
 ## Options
@@ -83,7 +83,7 @@ OLD_NAMES = "# Deprecated names that still work. `make docs` generates this comm
 USAGE_COMMENT = re.compile(r"\A---\n(?:#.*\n)*\n?")
 
 
-def _also_accepts(one: Playbook) -> str:
+def _also_accepts(one: PlaybookDescription) -> str:
     others = [name for name in one.includes if playbook(name).options]
     return f"It also accepts the options of {' and '.join(others)}." if others else ""
 
@@ -137,14 +137,14 @@ def _set_links(name: str) -> list[str]:
     return [f"[{title[0].lower()}{title[1:]}]({_anchor(title)})" for title in titles.values()]
 
 
-def _old_names(one: Playbook) -> str:
+def _old_names(one: PlaybookDescription) -> str:
     aliases = [option for option in one.options if option.alias_of]
     listed = [f"`{alias.name}`" for alias in aliases if alias.alias_of in specs.entry(one.name)["options"]]
     listed += ["`upgrade_drain_*`"] if len(listed) < len(aliases) else []
     return f"Old names: {', '.join(listed)}." if listed else ""
 
 
-def _listed(one: Playbook) -> list[Option]:
+def _listed(one: PlaybookDescription) -> list[Option]:
     """Return the options that the playbook declares itself, without those of its option sets."""
     return [option for option in one.options if option.name in specs.entry(one.name)["options"]]
 
@@ -161,7 +161,7 @@ def _homes() -> dict[Option, str]:
     return homes
 
 
-def _described_elsewhere(one: Playbook) -> dict[Option, str]:
+def _described_elsewhere(one: PlaybookDescription) -> dict[Option, str]:
     """Return the address of each option that needs no row, because another table has the same one."""
     homes = {}
     for option in _listed(one):
@@ -174,13 +174,13 @@ def _described_elsewhere(one: Playbook) -> dict[Option, str]:
     return homes
 
 
-def _direct_imports(one: Playbook) -> list[str]:
+def _direct_imports(one: PlaybookDescription) -> list[str]:
     """Return the imported playbooks with options, without those that another of them already links to."""
     indirect = {inner for name in one.includes for inner in playbook(name).includes}
     return [name for name in one.includes if playbook(name).options and name not in indirect]
 
 
-def section(one: Playbook) -> list[str]:
+def section(one: PlaybookDescription) -> list[str]:
     elsewhere = _described_elsewhere(one)
     shared = [
         *(f"[`{option.name}`]({home})" for option, home in elsewhere.items()),
@@ -224,7 +224,7 @@ def _wrapped(text: str) -> list[str]:
     )
 
 
-def usage_comment(one: Playbook) -> str:
+def usage_comment(one: PlaybookDescription) -> str:
     """Return the comment for the top of a playbook. Each current option gets its first sentence and its default."""
     usage = {"--check": one.check} if one.check else {}
     usage |= _option_usage(option for option in one.options if not option.alias_of)
@@ -238,7 +238,7 @@ def usage_comment(one: Playbook) -> str:
     return "\n".join(lines) + "\n"
 
 
-def old_names_comment(one: Playbook) -> str:
+def old_names_comment(one: PlaybookDescription) -> str:
     """Return the comment for the end of a playbook, where a search for an old name finds it, or ""."""
     lines = _usage_lines(_option_usage(option for option in one.options if option.alias_of))
     return "\n".join(["", OLD_NAMES, *lines, ""]) if lines else ""

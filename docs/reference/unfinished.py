@@ -16,7 +16,7 @@ from . import playbooks
 from .source import page, table
 
 CODE = re.compile(r"-e \w+=\w+|systemctl start [\w-]+|\b(?:upgrade|renew_certificates)\b")
-WITHOUT_LOCK = ("bundle", "certificates", "diff", "init", "kubeconfig", "status", "support_bundle", "verify")
+WITHOUT_LOCK = ("bundle", "certificates", "diff", "help", "init", "kubeconfig", "status", "support_bundle", "verify")
 INTRO = """\
 # Unfinished operations
 

@@ -18,8 +18,8 @@ from tests.consistency.rules import rule
 COMMAND = re.compile(r"(?:playbooks/|quorum\.kubeadm\.)(\w+)(?:\.yml)?((?:\s+(?:-[ei]|with)\s+[^\s`'\"]+)+)")
 PLAYBOOK = re.compile(r"ansible-playbook\s+quorum\.kubeadm\.(\w+)")
 VARIABLE = re.compile(r"-e\s+(\w+)=")
-# bundle runs on the controller and needs no inventory.
-WITHOUT_INVENTORY = re.compile(r"ansible-playbook\s+quorum\.kubeadm\.(?!bundle\b)\w+(?!\w|\s+-i\s)")
+# bundle and help run on the controller and need no inventory.
+WITHOUT_INVENTORY = re.compile(r"ansible-playbook\s+quorum\.kubeadm\.(?!bundle\b|help\b)\w+(?!\w|\s+-i\s)")
 FOLDERS = ("plugins", "playbooks", "roles", "docs", "inventories")
 FILES = sorted(
     path

@@ -19,6 +19,7 @@ RUNTIME = {"meta", "plugins", "roles", "playbooks"}
 METADATA = {"FILES.json", "MANIFEST.json", "LICENSE"}
 # What `make install` needs in the unpacked archive.
 INSTALLER = {"Makefile", "ansible.cfg", "requirements/run.txt", "requirements/newest.txt", "requirements/venv.sh"}
+INSTALLER |= {"requirements/completion.sh", "requirements/completion-words"}
 # These directories hold pages of the manual, or pages that it links to.
 MANUAL = {"docs", "bench", "lab", "maintenance", "tests"}
 # Files that a user's checkout may contain and that must never be published.
@@ -121,6 +122,8 @@ def test_the_unpacked_archive_installs_itself_and_loads(unpacked: Path, tmp_path
     command = ("ansible-playbook", "quorum.kubeadm.verify", "-i", "inventories/example-stacked", "--list-hosts")
     env = ("env", "-i", f"HOME={project.home}", f"PATH={os.environ['PATH']}", "LC_ALL=C.UTF-8")
     assert "gpu1" in run(*env, *command, cwd=project.root)
+    explained = run(*env, "ansible-playbook", "quorum.kubeadm.help", "-e", "playbook=upgrade", cwd=project.root)
+    assert "Guide: docs/upgrade.md" in explained
     assert "need a Git checkout" in project.make("test").stderr
 
 

@@ -82,8 +82,9 @@ class Playbook(NextAction):
         return [*limit, *_extra_variables(self.options), *(["--check"] if self.check else [])]
 
     def __str__(self) -> str:
-        inventory = inventory_arguments(self.inventory) or ANY_INVENTORY
-        return f"ansible-playbook quorum.kubeadm.{self.name} {inventory} {_quoted(self.arguments())}".rstrip()
+        inventory = "" if self.name == "help" else inventory_arguments(self.inventory) or ANY_INVENTORY
+        parts = (f"ansible-playbook quorum.kubeadm.{self.name}", inventory, _quoted(self.arguments()))
+        return " ".join(filter(None, parts))
 
 
 @dataclass(frozen=True, init=False)

@@ -135,6 +135,7 @@ def full_message(access: Access, suggested: Sequence[Suggestion]) -> str:
     if suggested:
         lines += ["", "Still to do in the inventory:", *(f"  - {suggestion.text}" for suggestion in suggested)]
         lines.append(f"Then apply it: {Playbook('site')}")
+    lines += ["", f"List what else you can do: {Playbook('help')}"]
     return "\n".join([*lines, ""]) + "\n"
 
 

@@ -49,7 +49,7 @@ class Option:
 
 
 @dataclass(frozen=True)
-class Playbook:
+class PlaybookDescription:
     """A public playbook. `check` says what --check does, and `includes` names the playbooks that it imports.
 
     `guide` is the address of its guide, relative to docs/, or "".
@@ -126,9 +126,9 @@ def describe_options(declared: Mapping[str, Any]) -> Iterator[Option]:
 
 
 @cache
-def playbook(name: str) -> Playbook:
+def playbook(name: str) -> PlaybookDescription:
     document, entry = specs.document(name), specs.entry(name)
-    return Playbook(
+    return PlaybookDescription(
         name=name,
         title=document["short_description"],
         summary=_markdown(document["description"]),

@@ -23,7 +23,7 @@ CORE = ("kube_control_plane", "etcd", "kube_lb")
 EVERY = (*CORE, "kube_node")
 # These playbooks work on the hosts within --limit, or check the limit in their plan.
 ANY_LIMIT = (
-    "add_nodes", "approve_serving_certificates", "backup_etcd", "bundle", "certificates", "diff", "init",
+    "add_nodes", "approve_serving_certificates", "backup_etcd", "bundle", "certificates", "diff", "help", "init",
     "kubeconfig", "monitoring", "remove_addon", "scale_etcd", "site", "status", "support_bundle", "verify",
 )  # fmt: skip
 # The groups that --limit must include. Other playbooks need every host, and would take an excluded one for dead.

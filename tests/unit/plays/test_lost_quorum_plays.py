@@ -33,7 +33,7 @@ OTHERS = {"bundle", "verify", "reset", "recover_quorum"}
 OTHERS |= {"monitoring"}
 # These are meant for a cluster whose API is down, or are read-only.
 OTHERS |= {"backup_etcd", "certificates", "diff", "renew_certificates", "restore_cluster", "restore_etcd", "startup"}
-OTHERS |= {"init", "status", "support_bundle"}
+OTHERS |= {"help", "init", "status", "support_bundle"}
 # These use only the API, and their first request gets no response.
 OTHERS |= {"approve_serving_certificates", "kubeconfig", "remove_addon"}
 # This refuses a cluster whose API is down before it changes a host (test_adopt_plan).

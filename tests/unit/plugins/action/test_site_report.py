@@ -93,6 +93,7 @@ def test_only_what_is_missing_is_suggested(
     hosts = [COMPLETE | changed] * count
     found = suggestions(hosts, hosts, addons)
     assert [action.as_dict()["name"] for suggestion in found for action in suggestion.text.actions] == variables
+    assert "ansible-playbook quorum.kubeadm.help\n" in full_message(ACCESS, found)
     assert ("Still to do" in full_message(ACCESS, found)) == bool(variables)
 
 
