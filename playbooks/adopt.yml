@@ -214,7 +214,7 @@
 
     - name: Backup | Show the backup
       ansible.builtin.debug:
-        msg: "{{ __etcd_backup_now.status.taken }}"
+        msg: "{{ __etcd_backup_now.summary }}"
 
 - name: Nodes | Take over one node at a time
   hosts: "{{ groups['kube_adopt_pending'] | default([]) }}"

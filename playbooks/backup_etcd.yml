@@ -77,4 +77,4 @@
 
     - name: Backup | Show the backup
       ansible.builtin.debug:
-        msg: "{{ __etcd_backup_now.status.taken if __etcd_backup_now.status is defined else __etcd_backup_now.steps }}"
+        msg: "{{ __etcd_backup_now.summary | default(__etcd_backup_now.steps) }}"

@@ -2,7 +2,7 @@
 # Internal: a phase of site. Creates the CA, configures the load balancers and local proxies, starts the first
 # control plane and applies the pod network.
 
-- name: First control plane | Create the CA, which the load balancers need
+- name: First control plane | Create the cluster's CA
   hosts: "{{ groups['kube_site_init'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true

@@ -97,13 +97,13 @@
         tasks_from: join
         rolespec_validate: false
 
-- name: Control planes | Prevent evictions during an outage of the API endpoint
+- name: Control planes | Install the recovery services
   hosts: "{{ groups['kube_site_eviction_guard'] | default([]) }}"
   gather_facts: false
   vars:
     kube_receipts: "{{ __site.receipts }}"
   tasks:
-    - name: Control planes | Install the eviction guard
+    - name: Control planes | Install the boot service for static pods, and the eviction guard if it is needed
       ansible.builtin.include_role:
         name: quorum.kubeadm.kube_control_plane
         tasks_from: eviction_guard

@@ -15,7 +15,7 @@ author:
 description:
   - Prints a line when a phase starts, with the time since the start of the run and the hosts involved. The phase is
     the part of a play's name before C(|). Consecutive plays of one phase share a line, each batch of a rolling
-    operation gets its own, and plays without hosts print nothing.
+    operation gets its own, and plays without hosts or whose tasks are all skipped print nothing.
   - During long waits, prints which task is running, on which hosts, and for how long.
   - Prints plans, reports, warnings and the output of M(ansible.builtin.debug) in full.
   - Prints an error once, with all hosts that reported it and its next step. Errors that a task ignores are not shown.
@@ -79,6 +79,9 @@ COLOR_SETTINGS = {
     Kind.HEARTBEAT: "COLOR_SKIP",
 }
 
+# These only decide which tasks run where.
+SCHEDULING = ("add_host", "group_by", "include_role", "include_tasks", "include_vars", "validate_argument_spec")
+
 display = Display()
 
 
@@ -125,6 +128,15 @@ def is_builtin(task: Any, action: str) -> bool:
     return task.action in (action, f"ansible.builtin.{action}", f"ansible.legacy.{action}")
 
 
+def is_work(task: Any) -> bool:
+    return not any(is_builtin(task, action) for action in SCHEDULING)
+
+
+def may_be_skipped(task: Any) -> bool:
+    """Ansible reports a task's start before it evaluates the condition or the loop."""
+    return bool(task.when) or task.loop is not None
+
+
 def notice_for(kind: Kind, result: Any, message: str = "") -> Notice:
     """Attribute a result to the host that the operator should look at."""
     task, host = result.task, result.host.get_name()
@@ -152,7 +164,7 @@ class CallbackModule(DefaultCallback):
         super().__init__()
         self.lock = threading.RLock()
         self._reporter = Reporter(write, time.monotonic)
-        self._unannounced_play: Any = None
+        self._new_play: Any = None
         self._list_changes = False
         self._stopped = threading.Event()
 
@@ -168,8 +180,8 @@ class CallbackModule(DefaultCallback):
     @event
     def v2_playbook_on_play_start(self, play: Any) -> None:
         self._reporter.play_ended()
-        # The play is announced by its first task, so a play without hosts prints nothing.
-        self._unannounced_play = play
+        # The play is handed to the reporter by its first task, so a play without hosts prints nothing.
+        self._new_play = play
 
     @event
     def v2_playbook_on_vars_prompt(self, *_args: Any, **_kwargs: Any) -> None:
@@ -177,9 +189,11 @@ class CallbackModule(DefaultCallback):
 
     @event
     def v2_runner_on_start(self, host: Any, task: Any) -> None:
-        if self._unannounced_play is not None:
-            self._announce(self._unannounced_play)
-            self._unannounced_play = None
+        if self._new_play is not None:
+            self._start_play(self._new_play)
+            self._new_play = None
+        if is_work(task) and not may_be_skipped(task):
+            self._reporter.work_started()
         self._reporter.task_started(
             host.get_name(),
             task_title(task),
@@ -201,6 +215,8 @@ class CallbackModule(DefaultCallback):
 
     @event
     def v2_runner_on_ok(self, result: Any) -> None:
+        if is_work(result.task):
+            self._reporter.work_started()
         self._task_ended(result)
         if is_builtin(result.task, "debug") and (message := text.debug_message(result.result)):
             self._reporter.add(notice_for(Kind.INFO, result, message))
@@ -213,12 +229,14 @@ class CallbackModule(DefaultCallback):
 
     @event
     def v2_runner_on_failed(self, result: Any, ignore_errors: bool = False) -> None:
+        self._reporter.work_started()
         if not ignore_errors:
             self._reporter.add(notice_for(Kind.FAILED, result, text.error_message(result.result)))
         self._task_ended(result)
 
     @event
     def v2_runner_on_unreachable(self, result: Any) -> None:
+        self._reporter.work_started()
         self._task_ended(result)
         problem = text.login_problem(result.result)
         if result.task.ignore_unreachable:
@@ -229,6 +247,7 @@ class CallbackModule(DefaultCallback):
     @event
     def v2_on_file_diff(self, result: Any) -> None:
         if result.result.get("diff") and result.is_changed():
+            self._reporter.work_started()
             super().v2_on_file_diff(result)
             # A diff does not name its host, so this line follows it immediately.
             write(f"{result.host.get_name()}: end of diff", Kind.CHANGED)
@@ -270,13 +289,13 @@ class CallbackModule(DefaultCallback):
     @event
     def v2_runner_on_async_failed(self, _result: Any) -> None: ...
 
-    def _announce(self, play: Any) -> None:
+    def _start_play(self, play: Any) -> None:
         variables = play.get_variable_manager().get_vars(play=play)
         batch = variables["ansible_play_batch"]
         total = len(variables["ansible_play_hosts_all"]) if play.serial else len(batch)
         self._reporter.check_mode = bool(variables["ansible_check_mode"]) or play.check_mode is True
         self._list_changes = bool(variables["ansible_check_mode"] or variables["ansible_diff_mode"])
-        self._reporter.play_started(play.get_name(), batch, total)
+        self._reporter.play_started(play.get_name(), batch, total, has_work=False)
 
     def _task_ended(self, result: Any) -> None:
         self._reporter.task_ended(result.host.get_name())
@@ -286,6 +305,7 @@ class CallbackModule(DefaultCallback):
         while not stopped.wait(min(interval / 4, 1)):
             with self.lock:
                 if not stopped.is_set():
+                    self._reporter.announce_slow_play()
                     self._reporter.heartbeat(interval)
 
     def _stop(self) -> None:

@@ -79,6 +79,11 @@ status:
     host: cp1
     result: taken
     newest: {name: etcd-prod-r4711-20260131T060000Z, at: 1769839200.0, by: cp1, revision: 4711}
+summary:
+  description: Lines for people that name the new backup, its size and its copies.
+  returned: with O(state=created) unless in check mode
+  type: list
+  elements: str
 stored:
   description: The newest backup on this host's disk, whether its own or a peer's copy. Null if there is none.
   returned: with O(state=queried)
@@ -155,7 +160,8 @@ def make_backup(io: BackupIo, path: str, *, check_mode: bool) -> dict[str, Any]:
             found="; ".join(problems),
             next_step=NextStep("Fix these problems, then run ", Playbook("backup_etcd"), ". The timer will also retry"),
         )
-    return {"changed": True, "status": json_object(status.text())}
+    summary = status.taken.summary() if status.taken else []
+    return {"changed": True, "status": json_object(status.text()), "summary": summary}
 
 
 def main() -> None:

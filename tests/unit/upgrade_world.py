@@ -8,7 +8,12 @@ from datetime import UTC, datetime
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import CONTROL_PLANE, ETCD, WORKER
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import (
+    CONTROL_PLANE,
+    ETCD,
+    LOAD_BALANCER,
+    WORKER,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.order import RollOptions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
@@ -146,6 +151,7 @@ class UpgradeCase:
     # Nodes whose machine is a fresh one.
     reinstalled: tuple[str, ...] = ()
     allow_downtime: bool = False
+    has_balancer_host: bool = False
 
     def machine(self, node: NodeToUpgrade) -> Machine:
         roles = (node.role, ETCD) if node.is_control_plane and self.target.etcd else (node.role,)
@@ -173,6 +179,8 @@ class UpgradeCase:
         machines = {node.name: self.machine(node) for node in self.nodes}
         for name in (*self.unreachable, *self.missing):
             machines.setdefault(name, Machine(name, (WORKER,), self.unreachable.get(name, "")))
+        if self.has_balancer_host:
+            machines["lb1"] = Machine("lb1", (LOAD_BALANCER,))
         return ClusterSnapshot(
             tuple(machines.values()),
             datetime.now(UTC),
@@ -193,10 +201,18 @@ def findings_of(case: UpgradeCase) -> list[Finding]:
 
 
 def make_order(
-    nodes: Sequence[NodeToUpgrade], target: UpgradeTarget, members: Cluster, until: str = ""
+    nodes: Sequence[NodeToUpgrade],
+    target: UpgradeTarget,
+    members: Cluster,
+    until: str = "",
+    *,
+    with_balancer: bool = False,
 ) -> UpgradeOrder:
     """The order in the plan of an upgrade."""
-    values = UpgradeCase(nodes, target, members).plan(until).values
+    balancers = (balancer("lb1", dict.fromkeys(PLANES, True)),) if with_balancer else ()
+    values = (
+        UpgradeCase(nodes, target, members, balancers=balancers, has_balancer_host=with_balancer).plan(until).values
+    )
     names = {key: tuple(values[key]) for key in ("control_planes", "workers", "finishing", "done", "later")}
     return UpgradeOrder(**names, steps=tuple(UpgradeStep(**step) for step in values["steps"]))
 

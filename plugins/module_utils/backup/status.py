@@ -47,6 +47,15 @@ class BackupResult:
     verified: str
     copies: tuple[CopyResult, ...] = ()
 
+    def summary(self) -> list[str]:
+        """Describe the backup for people."""
+        lines = [f"Took {self.name} in {self.seconds:.0f} s."]
+        # With an external etcd, a control plane node backs up only its PKI.
+        if self.size:
+            lines.append(f"The snapshot has {self.size / 2**20:.1f} MiB, and was verified by {self.verified}.")
+        copied = ", ".join(copy.name for copy in self.copies if not copy.error)
+        return [*lines, f"Copied to {copied}." if copied else "It was not copied to any other place."]
+
 
 @dataclass(frozen=True)
 class BackupStatus:

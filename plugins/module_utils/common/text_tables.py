@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import re
 import textwrap
-from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
@@ -101,7 +100,7 @@ def table(header: Sequence[str], rows: Sequence[Sequence[str]], width: int) -> l
 
 
 def without_host(message: str, names: Iterable[str]) -> str:
-    """Replace a host's name and address with a placeholder, so that messages of different hosts can be compared."""
+    """Replace a host's name and address with a placeholder, to compare messages. Never print the result."""
     for name in filter(None, names):
         message = re.sub(rf"(?<![\w.-]){re.escape(name)}(?![\w-]|\.\w)", "<host>", message)
     return message
@@ -110,12 +109,19 @@ def without_host(message: str, names: Iterable[str]) -> str:
 def share_texts(findings: Sequence[Finding], addresses: Mapping[str, str]) -> list[Finding]:
     """Give findings the same text if they differ only in the host's own name or address. Their steps must be equal."""
     texts = [without_host(item.found, (item.host, addresses.get(item.host, ""))) for item in findings]
-    spellings = {(text, item.level, item.next_step, item.found) for text, item in zip(texts, findings)}
-    counts = Counter(spelling[:3] for spelling in spellings)
-    return [
-        replace(item, found=text) if counts[text, item.level, item.next_step] > 1 else item
-        for text, item in zip(texts, findings)
-    ]
+    keys = [(text, item.level, item.next_step) for text, item in zip(texts, findings)]
+    similar: dict[tuple[str, str, str], list[Finding]] = {}
+    for key, item in zip(keys, findings):
+        similar.setdefault(key, []).append(item)
+    shared = {key: _shared_text(group) for key, group in similar.items()}
+    return [replace(item, found=shared[key]) for key, item in zip(keys, findings)]
+
+
+def _shared_text(findings: Sequence[Finding]) -> str:
+    """The first host's text stands for the others."""
+    first = min(findings, key=lambda finding: natural(finding.host))
+    is_identical = all(finding.found == first.found for finding in findings)
+    return first.found if is_identical else f"{first.found} (likewise on the other hosts)"
 
 
 def _rows(findings: Sequence[Finding]) -> list[list[str]]:

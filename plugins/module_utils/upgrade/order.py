@@ -64,10 +64,20 @@ class UpgradeTarget:
     etcd: str = ""
     # The printed step for a node whose version stays the same.
     restart_step: str = RESTART
+    # Whether load balancers drain each API server. Local proxies never do.
+    leaves_haproxy: bool = True
 
     @classmethod
     def of(cls, version: str, external_etcd: bool, etcd_tag: str = "") -> UpgradeTarget:
         return cls(version, "" if external_etcd else (etcd_tag or component(version, "etcd")))
+
+    @property
+    def leave_step(self) -> str:
+        return "leave HAProxy, cordon, drain" if self.leaves_haproxy else "cordon, drain"
+
+    @property
+    def return_step(self) -> str:
+        return "stable, back into HAProxy, uncordon" if self.leaves_haproxy else "stable, uncordon"
 
     def changes_etcd(self, node: NodeToUpgrade) -> bool:
         """Whether this control plane gets another etcd. An upgrade of containerd leaves an outdated one as it is."""
@@ -159,7 +169,7 @@ def _steps(
     total = sum(node.is_control_plane for node in nodes.values())
     for name in changing:
         if is_at_target(replace(nodes[name], restart=False), target):
-            steps += _restart_steps(nodes[name], total, target.restart_step)
+            steps += _restart_steps(nodes[name], total, target)
         elif nodes[name].is_control_plane:
             steps += _control_plane_steps(nodes[name], target, etcd, total, first=name == order.first)
         else:
@@ -167,18 +177,18 @@ def _steps(
     return tuple(steps)
 
 
-def _restart_steps(node: NodeToUpgrade, total: int, change: str) -> list[UpgradeStep]:
+def _restart_steps(node: NodeToUpgrade, total: int, target: UpgradeTarget) -> list[UpgradeStep]:
     """The steps that apply changed settings without changing the version."""
     if not node.is_control_plane:
         return [
             UpgradeStep(node.name, "cordon, drain"),
-            UpgradeStep(node.name, change),
+            UpgradeStep(node.name, target.restart_step),
             UpgradeStep(node.name, "stable, uncordon"),
         ]
     return [
-        UpgradeStep(node.name, "leave HAProxy, cordon, drain", left=f"{total - 1} of {total} API servers"),
-        UpgradeStep(node.name, change, left=f"{total - 1} of {total} API servers"),
-        UpgradeStep(node.name, "stable, back into HAProxy, uncordon", left=f"{total} of {total} API servers"),
+        UpgradeStep(node.name, target.leave_step, left=f"{total - 1} of {total} API servers"),
+        UpgradeStep(node.name, target.restart_step, left=f"{total - 1} of {total} API servers"),
+        UpgradeStep(node.name, target.return_step, left=f"{total} of {total} API servers"),
     ]
 
 
@@ -187,7 +197,7 @@ def _control_plane_steps(
 ) -> list[UpgradeStep]:
     name, others = node.name, f"{total - 1} of {total} API servers"
     steps = [
-        UpgradeStep(name, "leave HAProxy, cordon, drain", left=others),
+        UpgradeStep(name, target.leave_step, left=others),
     ]
     if target.changes_etcd(node):
         before = str(image_version(node.images.get("etcd", "")) or "?")
@@ -199,7 +209,7 @@ def _control_plane_steps(
     steps += [
         UpgradeStep(name, "API server, controller manager, scheduler", before, target.version, others),
         UpgradeStep(name, f"kubeadm upgrade {apply}, kubelet, kubectl", node.kubelet or "?", target.version, others),
-        UpgradeStep(name, "stable, back into HAProxy, uncordon", left=f"{total} of {total} API servers"),
+        UpgradeStep(name, target.return_step, left=f"{total} of {total} API servers"),
     ]
     return steps
 

@@ -128,7 +128,9 @@ class _UpgradePlanner:
         self.operation, self.version = request.operation, request.operation.version
         self.nodes, self.target = scope.nodes, scope.target
         roll = roll if self.operation.HAS_TARGET else replace(roll, left_out=())
-        self.order = order_of(roll, self.nodes, self.target, snapshot.etcd)
+        control_planes = [node.name for node in self.nodes if node.is_control_plane]
+        leaves_haproxy = any(snapshot.maintenance(name).drain_on for name in control_planes)
+        self.order = order_of(roll, self.nodes, replace(self.target, leaves_haproxy=leaves_haproxy), snapshot.etcd)
         self.drained = (*self.order.control_planes, *self.order.workers)
         self.running = sorted({node.api for node in self.nodes if node.api})
         self.cluster = _as_stored(snapshot, self.order)

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import without_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import counted, natural, without_host
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.progress import text
 
 # Every playbook begins with a play of this phase, which only validates options and repeats for each import.
@@ -19,6 +19,7 @@ PHASE_WIDTH = 19
 INDENT = " " * 8
 # A rescue task often quotes the error that it handles. Shorter messages could match by coincidence.
 SHORTEST_QUOTE = 40
+LONGEST_SKIP_SECONDS = 3
 UNREACHABLE_NEXT = "Next: Check that the host is up and that you can log in to it over SSH"
 
 
@@ -54,6 +55,17 @@ class Notice:
     address: str = ""
 
 
+@dataclass(frozen=True)
+class PlayLine:
+    """What a play's line says. `position` is empty unless the play runs in batches."""
+
+    phase: str
+    action: str
+    batch: Sequence[str]
+    position: str
+    started: float
+
+
 @dataclass
 class RunningTask:
     """The task that a host is running. `host` is empty if the task runs elsewhere, once for the whole play."""
@@ -78,6 +90,8 @@ class Reporter:
         self._started = self._last_line = now()
         self._phase = ""
         self._phase_hosts: set[str] = set()
+        self._unannounced: PlayLine | None = None
+        self._has_worked = False
         self._serial_play = ""
         self._serial_done: set[str] = set()
         self._hosts: set[str] = set()
@@ -88,33 +102,56 @@ class Reporter:
         self._blamed: set[str] = set()
         self._tolerated: set[str] = set()
 
-    def play_started(self, name: str, batch: Sequence[str], total: int) -> None:
-        """Announce a play, or one batch of its `total` hosts, unless the previous phase line already covers it."""
+    def play_started(self, name: str, batch: Sequence[str], total: int, *, has_work: bool = True) -> None:
+        """Announce a play, or one batch of its `total` hosts.
+
+        If it is not yet known to have work, the line waits for `work_started`. An empty batch is the controller.
+        """
         phase, _bar, action = (part.strip() for part in name.partition("|"))
         if phase == SILENT_PHASE:
             return
         self._hosts.update(batch)
-        hosts = text.some_hosts(batch)
-        if len(batch) < total:
-            if name != self._serial_play or self._serial_done.intersection(batch):
-                self._serial_play, self._serial_done = name, set()
-            first = len(self._serial_done) + 1
-            self._serial_done.update(batch)
-            position = str(first) if len(batch) == 1 else f"{first}-{len(self._serial_done)}"
-            hosts += f"; {position} of {total}"
+        position = self._position(name, batch, total) if len(batch) < total else ""
+        self._unannounced = PlayLine(phase, action, batch, position, self._now())
+        if has_work:
+            self.work_started()
+
+    def work_started(self) -> None:
+        """Print the current play's line, unless it has been printed or the previous phase line covers it."""
+        play, self._unannounced = self._unannounced, None
+        if play is None:
+            return
+        self._has_worked = True
+        if play.position:
             # The next play gets a line too. Otherwise it would look like more work on the last batch.
             self._phase = ""
-        elif phase == self._phase and self._phase_hosts.issuperset(batch):
+        elif play.phase == self._phase and self._phase_hosts.issuperset(play.batch):
             return
         else:
-            self._phase, self._phase_hosts, self._serial_play = phase, set(batch), ""
-        title = f"{phase:<{PHASE_WIDTH}} {action}" if action else phase
-        self._line(f"{title} ({hosts})", Kind.PHASE)
+            self._phase, self._phase_hosts, self._serial_play = play.phase, set(play.batch), ""
+        title = f"{play.phase:<{PHASE_WIDTH}} {play.action}" if play.action else play.phase
+        details = "; ".join(filter(None, (text.some_hosts(play.batch), play.position)))
+        self._line(f"{title} ({details})" if details else title, Kind.PHASE, at=play.started)
+
+    def announce_slow_play(self) -> None:
+        """A skipped task ends at once, so one that is still running is doing work."""
+        if any(self._now() - task.started >= LONGEST_SKIP_SECONDS for task in self._running.values()):
+            self.work_started()
 
     def play_ended(self) -> None:
-        """Print everything that is still held back."""
+        """Print the notices that are still held back. A play that has done no work gets no line."""
+        self._unannounced = None
         self._running.clear()
         self.flush()
+
+    def _position(self, name: str, batch: Sequence[str], total: int) -> str:
+        """Count a batch of a serial play, and return its position, as in "3-4 of 10"."""
+        if name != self._serial_play or self._serial_done.intersection(batch):
+            self._serial_play, self._serial_done = name, set()
+        first = len(self._serial_done) + 1
+        self._serial_done.update(batch)
+        numbers = str(first) if len(batch) == 1 else f"{first}-{len(self._serial_done)}"
+        return f"{numbers} of {total}"
 
     def task_started(self, host: str, name: str, *, anonymous: bool = False, interactive: bool = False) -> None:
         """Record what a host is doing, for the heartbeat."""
@@ -158,6 +195,7 @@ class Reporter:
         self.flush(everything=True)
         if not tasks:
             return
+        self.work_started()
         oldest = min(tasks, key=lambda task: task.started)
         hosts = text.some_hosts(task.host for task in tasks if task.name == oldest.name and task.host)
         details = [hosts, f"running for {text.clock(self._now() - oldest.started)}"]
@@ -187,9 +225,10 @@ class Reporter:
         mode = " (check mode)" if self.check_mode else ""
         if failed or unreachable:
             self._line(f"Failed{mode}: {'; '.join(parts) or 'see the error above'}", Kind.FAILED)
-        elif self._hosts:
-            hosts = f"{len(self._hosts)} host{'s' * (len(self._hosts) != 1)}"
-            self._line(f"Finished{mode}: {'; '.join([hosts, *parts])}", Kind.CHANGED if changed else Kind.PASSED)
+        elif self._hosts or self._has_worked:
+            if self._hosts:
+                parts.insert(0, counted(len(self._hosts), "host"))
+            self._line(f"Finished{mode}: {'; '.join(parts)}", Kind.CHANGED if changed else Kind.PASSED)
         else:
             self._line(f"Finished{mode}: no hosts matched, so nothing was done", Kind.TOLERATED)
 
@@ -219,9 +258,10 @@ class Reporter:
         needs_step = first.kind is Kind.UNREACHABLE and "\nNext: " not in message
         return f"{shortened}\n{UNREACHABLE_NEXT}" if needs_step else shortened
 
-    def _line(self, line: str, kind: Kind) -> None:
+    def _line(self, line: str, kind: Kind, at: float | None = None) -> None:
         self._last_line = self._now()
-        self._write(f"{text.clock(self._last_line - self._started):>5} {text.printable(line)}", kind)
+        elapsed = (self._last_line if at is None else at) - self._started
+        self._write(f"{text.clock(elapsed):>5} {text.printable(line)}", kind)
 
 
 def _grouped(notices: Iterable[Notice]) -> list[tuple[str, list[Notice]]]:
@@ -235,4 +275,11 @@ def _grouped(notices: Iterable[Notice]) -> list[tuple[str, list[Notice]]]:
         if len(group) == 1 and kind is not Kind.INFO:
             pattern = without_host(message, (group[0].host, group[0].address))
         similar.setdefault((kind, task, pattern), []).extend(group)
-    return [(group[0].message if len(group) == 1 else key[2], group) for key, group in similar.items()]
+    return [(_shared_message(group), group) for group in similar.values()]
+
+
+def _shared_message(group: Sequence[Notice]) -> str:
+    if len({notice.message for notice in group}) == 1:
+        return group[0].message
+    first = min(group, key=lambda notice: natural(notice.host))
+    return f"On {first.host}, and likewise on the other hosts:\n{first.message}"

@@ -40,6 +40,8 @@ ANSIBLE_WARNINGS = re.compile(
     r"|discovered Python interpreter|will be removed from ansible-core|Encountered \d+ template error"
     r"|found a duplicate dict key|Found duplicate mapping key \S+|loop variable \S+ is already in use"
 )
+# Output that is not meant for people: a debug task that prints a mapping, a placeholder, and the prompt of `pause`.
+RAW_OUTPUT = re.compile(r'"msg": (?:\[ )?\{ "\w+"|<host>|Pausing for \d+ seconds')
 # It stands in for the module on the controller, where a call costs a fraction of one on a host.
 DOUBLE = """
 import json, os, pathlib
@@ -193,6 +195,8 @@ class Rehearsal:
         status = self._run(playbook, *words)
         warnings = ANSIBLE_WARNINGS.findall(" ".join(self.output.split()))
         assert status or not warnings, f"Ansible warns: {warnings}"
+        raw = RAW_OUTPUT.findall(" ".join(self.output.split()))
+        assert not raw, f"Print a sentence instead of {raw}"
         return status
 
     def _run(self, playbook: str, *words: str) -> int:

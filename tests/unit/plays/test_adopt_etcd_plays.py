@@ -39,7 +39,7 @@ def with_foreign_etcd(folder: Path, members: tuple[str, ...], phase: str = "unch
     actions, pki = collection / "plugins" / "action", collection / "roles/etcd/tasks/pki.yml"
     (actions / "slurp.py").write_text((actions / "kubeadm.py").read_text())
     pki.write_text(pki.read_text().replace("ansible.builtin.slurp:", "quorum.kubeadm.slurp:"))
-    plays.answers |= {"etcd_backup": {"*": {"status": {"taken": "a backup"}}}, "slurp": {"*": ca}}
+    plays.answers |= {"etcd_backup": {"*": {"summary": ["Took a backup."]}}, "slurp": {"*": ca}}
     return plays
 
 

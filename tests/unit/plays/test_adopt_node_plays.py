@@ -16,7 +16,7 @@ def test_a_node_is_compared_with_the_files_that_it_then_gets(tmp_path: Path) -> 
     plays = hand_built(tmp_path)
     plays.variables |= {"containerd_config": {"root": "/data"}, "kube_host_files": [DROP_IN], "kube_source": "public"}
     plays.variables |= {"kubelet_config": {"maxPods": 90}}
-    plays.answers["etcd_backup"] = {"*": {"status": {"taken": "now"}}}
+    plays.answers["etcd_backup"] = {"*": {"summary": ["Took a backup."]}}
     # The first node is enough, so the run ends once its kubelet has restarted.
     plays.answers["node_settled"] = {"w1": {"failed": True, "msg": "enough"}}
     assert plays.play("adopt") != 0
@@ -44,7 +44,7 @@ def test_a_node_is_compared_with_the_files_that_it_then_gets(tmp_path: Path) -> 
 def test_a_workers_proxy_is_configured_before_its_static_pod_stops(tmp_path: Path) -> None:
     plays = hand_built(tmp_path)
     plays.variables |= {"kube_vip": None, "kube_local_proxy": True, "kube_local_proxy_port": 6443}
-    plays.answers["etcd_backup"] = {"*": {"status": {"taken": "now"}}}
+    plays.answers["etcd_backup"] = {"*": {"summary": ["Took a backup."]}}
     proxy = {"port": 6443, "has_own_haproxy": False, "listens_locally": True, "has_local_name": True}
     for name, answer in plays.answers["adopt_info"].items():
         survey, facts = answer["survey"], plays.answers["node_info"][name]["node"]

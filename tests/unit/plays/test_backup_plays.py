@@ -15,6 +15,7 @@ from typing import Any
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.config import parse_config
+from ansible_collections.quorum.kubeadm.plugins.module_utils.backup.status import BackupResult, CopyResult
 from tests.unit.plays.rehearsal import Rehearsal
 from tests.unit.preflight_world import PLANES, World
 
@@ -27,6 +28,7 @@ TAKEN: dict[str, Any] = {
 STATUS = {"host": "cp2", "cluster": "kubernetes", "kind": "etcd", "at": time.time(), "result": "taken", "error": "",
           "newest": {"name": TAKEN["name"], "at": TAKEN["at"], "by": "cp2", "revision": 7}, "taken": TAKEN,
           "old_after": 46800.0, "since": 1.0}  # fmt: skip
+SUMMARY = BackupResult(**TAKEN | {"copies": (CopyResult("host cp3"),)}).summary()
 
 
 @pytest.fixture
@@ -45,7 +47,7 @@ def make(tmp_path: Path) -> Make:
         made = Rehearsal(tmp_path / "rehearsal", world, variables=variables)
         made.settle(*members)
         made.answers["etcd_info"]["*"]["etcd"] |= {"members": listed, "followers": list(members[1:])}
-        made.answers["etcd_backup"] = {"*": {"status": STATUS, "steps": []}}
+        made.answers["etcd_backup"] = {"*": {"status": STATUS, "summary": SUMMARY, "steps": []}}
         return made
 
     return create
@@ -70,7 +72,8 @@ def test_one_that_does_not_lead_takes_it_and_all_can_receive(make: Make) -> None
     assert config.address == plays.world.hosts["cp2"]["ansible_host"]
     (timer, sshd) = plays.of("host_config", "cp2")[0].arguments["units"]
     assert (timer["enabled"], timer["state"], sshd["name"]) == (False, "stopped", "ssh.service")
-    assert TAKEN["name"] in plays.output
+    assert f"Took {TAKEN['name']}" in plays.output
+    assert "Copied to host cp3." in plays.output
     assert [call.module for call in plays.calls[:2]] == ["api_route", "run_lock"]
     files = {entry["path"]: entry for entry in plays.of("host_config", "cp1")[0].arguments["files"]}
     program = base64.b64decode(files["/usr/local/lib/quorum-kubeadm/etcd-backup.pyz"]["content_b64"])
@@ -83,7 +86,7 @@ def test_with_an_external_etcd_each_control_plane_keeps_its_pki_and_etcd_machine
     plays = make("e1", "e2", "e3", etcd_backup_enabled=True)
     for name in (*PLANES, "e1", "e2", "e3"):
         own = {"archives": [f"sum-{name}"], "misplaced": ["/x"] if name == "e2" else []}
-        plays.answers["etcd_backup"][name] = {"status": STATUS, "identity": {"name": name}, **own}
+        plays.answers["etcd_backup"][name] = {"status": STATUS, "summary": SUMMARY, "identity": {"name": name}, **own}
     assert plays.play("backup_etcd") == 0, plays.output
     taken = [call.host for call in plays.of("etcd_backup") if call.arguments["state"] == "created"]
     assert sorted(taken) == sorted(["e2", *PLANES])

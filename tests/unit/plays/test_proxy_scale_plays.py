@@ -60,13 +60,13 @@ def test_the_calls_of_a_restart_do_not_depend_on_the_workers(tmp_path: Path, hos
     plays = cluster_of(tmp_path, hosts)
     workers = set(plays.world.hosts) - set(PLANES)
     assert len(workers) == hosts - len(PLANES)
-    status = plays.play("rolling_restart", "-e", f"nodes={','.join(PLANES)} restart_pods=kube-apiserver")
+    status = plays.play("rolling_restart", "-v", "-e", f"nodes={','.join(PLANES)} restart_pods=kube-apiserver")
     assert status == 0, plays.output[-5000:]
 
     restarts = [call for call in plays.of("static_pods") if not call.check]
     assert sorted(call.host for call in restarts) == list(PLANES)
     assert all("shutdown-delay-duration" in str(call.arguments["config"]) for call in restarts)
-    assert re.findall(r"Pausing for (\d+) seconds", plays.output) == [str(wait_seconds)] * len(PLANES)
+    assert re.findall(r'"waited_seconds": (\d+)', plays.output) == [str(wait_seconds)] * len(PLANES)
 
     per_turn = {name: Counter(call.module for call in calls) for name, calls in turns(plays.calls).items()}
     assert per_turn == TURNS

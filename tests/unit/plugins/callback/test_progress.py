@@ -144,6 +144,32 @@ def test_a_passing_run_prints_phases_batches_messages_and_a_summary(playbook: Pl
 
 
 @pytest.mark.slow
+def test_a_play_without_work_prints_no_line(playbook: Playbook) -> None:
+    (playbook.folder / "skipped.yml").write_text("- {assert: {that: true}, when: false}")
+    plays = """
+    - name: Idle | Skip every task
+      hosts: h1
+      tasks:
+        - {assert: {that: true}, when: false}
+        - {assert: {that: true}, loop: []}
+        - include_tasks: skipped.yml
+        - {import_tasks: skipped.yml}
+        - {block: [assert: {that: true}], when: false}
+    - name: Busy | Run a conditional task
+      hosts: h1
+      tasks: [{assert: {that: true}, when: true}]
+    - name: Local | Run without an inventory host
+      hosts: localhost
+      tasks: [assert: {that: true}]
+    """
+    assert playbook.run(plays)[1] == [
+        "Busy Run a conditional task (h1)",
+        "Local Run without an inventory host",
+        "Finished: 1 host; no changes",
+    ]
+
+
+@pytest.mark.slow
 def test_each_error_is_printed_once_and_no_log_is_respected(playbook: Playbook) -> None:
     status, lines, err = playbook.run(FAILING)
     assert status != 0
@@ -154,9 +180,10 @@ def test_each_error_is_printed_once_and_no_log_is_respected(playbook: Playbook) 
     assert "FAILED: Log in (h1)\nThe output is hidden because the task sets no_log." in output
     assert "FAILED: Retry (h2)" in output
     assert "Exit status: 3\nbroken" in output
-    assert lines[-4:] == [
+    assert lines[-5:] == [
         "FAILED: Check the disk (h1, h2, h3)",
-        "The disk of <host> is full.",
+        "On h1, and likewise on the other hosts:",
+        "The disk of h1 is full.",
         "Next: Free some space",
         "Failed: errors on h1, h2, h3; could not reach gone",
     ]

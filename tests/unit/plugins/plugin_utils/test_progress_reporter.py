@@ -34,7 +34,24 @@ def test_the_same_error_on_100_hosts_is_printed_once_with_every_host(screen: Scr
     for number, host in enumerate(hosts):
         screen.reporter.add(Notice(Kind.FAILED, "Join", host, f"{host} (10.0.0.{number}) failed", f"10.0.0.{number}"))
     screen.reporter.flush()
-    assert screen.lines == [f"0:00 FAILED: Join ({', '.join(hosts)})", "<host> (<host>) failed"]
+    assert screen.lines == [
+        f"0:00 FAILED: Join ({', '.join(hosts)})",
+        "On w1, and likewise on the other hosts:",
+        "w1 (10.0.0.0) failed",
+    ]
+
+
+def test_a_play_that_may_have_no_work_is_announced_when_work_starts(screen: Screen) -> None:
+    screen.reporter.play_started("Restore | End the rotation", ["cp1"], 1, has_work=False)
+    screen.reporter.play_ended()
+    screen.reporter.play_started("Restore | Copy the backup", ["cp1"], 1, has_work=False)
+    screen.reporter.task_started("cp1", "Copy it")
+    screen.reporter.announce_slow_play()
+    assert screen.lines == []
+    screen.now += 3
+    screen.reporter.announce_slow_play()
+    screen.reporter.work_started()
+    assert screen.lines == ["0:00 Restore Copy the backup (cp1)"]
 
 
 def test_an_error_that_names_one_host_keeps_that_name(screen: Screen) -> None:

@@ -43,7 +43,7 @@ def test_findings_that_differ_only_in_their_host_are_one_line() -> None:
     findings += [fatal(name, "etcd", f"{name} is down", f"Replace {name}") for name in ("cp1", "cp2")]
     assert report.findings_text(findings, 4, None).splitlines() == [
         "Preflight of 4 hosts: 2 fatal, 1 warning",
-        "warning w1, w10: <host> has no D-Bus. Next: Start it",
+        "warning w1, w10: w1 has no D-Bus (likewise on the other hosts). Next: Start it",
         "FATAL cp1: cp1 is down. Next: Replace cp1",
         "FATAL cp2: cp2 is down. Next: Replace cp2",
     ]

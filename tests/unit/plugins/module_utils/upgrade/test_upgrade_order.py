@@ -176,8 +176,12 @@ def test_until_keeps_no_node_out_of_service(until: str) -> None:
 # The steps
 
 
+def test_without_a_load_balancer_no_step_names_haproxy() -> None:
+    assert not [step for step in make_order(NODES, TARGET, THREE).steps if "HAProxy" in step.does]
+
+
 def test_the_steps_with_versions_and_what_is_left() -> None:
-    order = make_order(NODES, TARGET, etcd(PLANES, leader="cp3"))
+    order = make_order(NODES, TARGET, etcd(PLANES, leader="cp3"), with_balancer=True)
     steps = [(step.does, step.before, step.after, step.left) for step in order.steps if step.node == "cp1"]
     assert steps == [
         ("leave HAProxy, cordon, drain", "", "", "2 of 3 API servers"),
