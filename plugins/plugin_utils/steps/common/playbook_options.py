@@ -25,6 +25,7 @@ Results:
 from __future__ import annotations
 
 import json
+import shlex
 from collections.abc import Collection, Mapping
 from pathlib import Path
 from typing import Any
@@ -66,20 +67,23 @@ SPEC: dict[str, Any] = {"playbook": {"type": "str", "required": True}, "tags_onl
 MINIMUM_ANSIBLE = (2, 19)
 
 
-def check_ansible_version(version: Mapping[str, Any]) -> None:
-    """version: the magic variable ansible_version."""
-    if (version["major"], version["minor"]) < MINIMUM_ANSIBLE:
-        minimum = ".".join(map(str, MINIMUM_ANSIBLE))
-        raise RefusedError(
-            f"quorum.kubeadm requires ansible-core {minimum} or newer. Nothing was changed",
-            where="the controller",
-            found=f"ansible-core {version['full']}",
-            next_step=NextStep(
-                "Install a newer version with Python 3.11 or newer, then ",
-                Rerun().saying("run the playbook again"),
-                f": python3 -m venv ~/ansible && . ~/ansible/bin/activate && pip install 'ansible-core>={minimum}'",
-            ),
-        )
+def check_ansible_version(version: Mapping[str, Any], root: Path = specs.PLAYBOOKS.parent) -> None:
+    """version: the magic variable ansible_version. root: the directory in which `make install` may have run."""
+    if (version["major"], version["minor"]) >= MINIMUM_ANSIBLE:
+        return
+    minimum = ".".join(map(str, MINIMUM_ANSIBLE))
+    activate = root / ".venv" / "bin" / "activate"
+    if activate.exists():
+        advice, command = "Activate the environment of make install", f". {shlex.quote(str(activate))}"
+    else:
+        advice = "Install a newer version with Python 3.11 or newer"
+        command = f"python3 -m venv ~/ansible && . ~/ansible/bin/activate && pip install 'ansible-core>={minimum}'"
+    raise RefusedError(
+        f"quorum.kubeadm requires ansible-core {minimum} or newer. Nothing was changed",
+        where="the controller",
+        found=f"ansible-core {version['full']}",
+        next_step=NextStep(f"{advice}, then ", Rerun().saying("run the playbook again"), f": {command}"),
+    )
 
 
 def refuse_variable_folders(playbooks: Path) -> None:

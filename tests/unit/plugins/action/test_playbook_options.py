@@ -97,11 +97,15 @@ def test_output_paths_must_be_writable(tmp_path: Path) -> None:
             check("drill", **{name: str(tmp_path / path)})
 
 
-def test_old_ansible_is_refused_with_the_upgrade_command() -> None:
+def test_old_ansible_is_refused_with_the_upgrade_command(tmp_path: Path) -> None:
     action.check_ansible_version({"major": 2, "minor": 19, "full": "2.19.0"})
     action.check_ansible_version({"major": 3, "minor": 0, "full": "3.0.0"})
     with pytest.raises(RefusedError, match=r"Found: ansible-core 2\.18\.9\..*pip install 'ansible-core>=2\.19'"):
-        action.check_ansible_version({"major": 2, "minor": 18, "full": "2.18.9"})
+        action.check_ansible_version({"major": 2, "minor": 18, "full": "2.18.9"}, tmp_path)
+    (tmp_path / ".venv" / "bin").mkdir(parents=True)
+    (tmp_path / ".venv" / "bin" / "activate").touch()
+    with pytest.raises(RefusedError, match=rf"again: \. {tmp_path}/\.venv/bin/activate"):
+        action.check_ansible_version({"major": 2, "minor": 18, "full": "2.18.9"}, tmp_path)
 
 
 @pytest.mark.parametrize("name", ["group_vars", "host_vars"])
