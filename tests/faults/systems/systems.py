@@ -161,12 +161,14 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     # A lab for monitors has the package repository.
     settings = replace(site.settings, monitored=True, isolated=True)
     lab = QuickStartLab(Site(settings, MACHINES, site.work, RELINKED), NAME)
-    lab.site.releases += (patches.publish(settings.cache),)
+    vm_groups = systems_vms.groups(site)
+    if min(only, default=1) < min(vm_groups):
+        lab.site.releases += (patches.publish(settings.cache),)
     # The steps on VMs have this version. The others read theirs from the inventory.
     lab.site.version = KUBE_VERSION
     if min(only, default=1) in (*range(2, 10), 12):
         lab.update_collection()
-    return lab.rows({**groups(lab), **systems_vms.groups(site)}, only, continues_after=lab.completed)
+    return lab.rows({**groups(lab), **vm_groups}, only, continues_after=lab.completed)
 
 
 def section(data: report_rows.Run) -> list[str]:
