@@ -10,7 +10,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import counted, natural, without_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import counted
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import natural, without_host
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.progress import text
 
 # Every playbook begins with a play of this phase, which only validates options and repeats for each import.
