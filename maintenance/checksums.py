@@ -26,12 +26,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import dow
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.checksums import CHECKSUMS  # noqa: E402 - see above
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.download_list import files_of  # noqa: E402 - see above
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import DEFAULT_VERSION, RELEASES  # noqa: E402 - see above
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import (  # noqa: E402 - see above
-    Download,
-    Opener,
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.download_answers import (  # noqa: E402 - see above
     UnusableAnswerError,
     check_answer,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import Download, Opener  # noqa: E402 - see above
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.fetch import published_sum  # noqa: E402 - see above
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener  # noqa: E402 - see above
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog  # noqa: E402 - see above

@@ -24,7 +24,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version impo
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError  # noqa: E402 - see above
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases import download_sources  # noqa: E402 - see above
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import RELEASES  # noqa: E402 - see above
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import Opener, UnusableAnswerError  # noqa: E402 - see above
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.download_answers import UnusableAnswerError  # noqa: E402 - see above
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import Opener  # noqa: E402 - see above
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.http_fetch import HttpOpener  # noqa: E402 - see above
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.repository_key import KeyCopy, KeySource, find_key  # noqa: E402 - see above
 from maintenance.checksums import read_url  # noqa: E402 - see above

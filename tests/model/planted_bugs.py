@@ -49,7 +49,7 @@ BUGS = (
         "no-quorum-check",
         "The check before a restart of an etcd member allows everything",
         Edit(
-            f"{UTILS}/etcd/quorum.py",
+            f"{UTILS}/etcd/quorum_checks.py",
             "    loses_quorum = left < quorum(voters)\n",
             "    return SafetyCheck()\n",
         ),

@@ -19,7 +19,8 @@ from ..common.next_steps import OR, THEN_RERUN, AddHost, Manual, NextStep, Rerun
 from ..common.text_tables import host_list
 from ..common.version import known_version
 from ..etcd.cluster_status import client_url
-from ..etcd.quorum import Cluster, Member, check_restart
+from ..etcd.quorum import Cluster, Member
+from ..etcd.quorum_checks import check_restart
 from ..releases.versions import RELEASES
 from .etcd_files import CONVERTED, REVERTING, SWITCHING, UNCHANGED
 from .etcd_survey import ONE_AT_A_TIME, MemberSurvey

@@ -16,7 +16,8 @@ from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER, WORKER
 from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, Playbook, SetVariable, Shell, Wait
 from ..common.report_rows import Row, names
 from ..etcd.control_plane_check import MIN_BACKENDS, ControlPlane, check_take_down
-from ..etcd.quorum import Cluster, check_restart, voter_counts
+from ..etcd.quorum import Cluster
+from ..etcd.quorum_checks import check_restart, voter_counts
 from .catalog import NODE, Drill
 from .ingress import IngressFacts
 from .partition import PartitionFacts

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from .quorum import SafetyCheck
+from .quorum_checks import SafetyCheck
 
 # How many API servers the load balancers must have in service before one is taken down.
 MIN_BACKENDS = 2

@@ -16,7 +16,8 @@ from .database_usage import MAX_QUOTA_SHARE, database_usage, to_mib
 from .diagnosis import alarm_owner, data_differences
 from .health import Sample
 from .membership_run import NO_MAJORITY, MembershipRunner
-from .quorum import LAG_LIMIT, Member, SafetyCheck, check_restart, quorum, voter_counts
+from .quorum import LAG_LIMIT, Member, quorum
+from .quorum_checks import SafetyCheck, check_restart, voter_counts
 
 NOSPACE, CORRUPT = "NOSPACE", "CORRUPT"
 
@@ -213,9 +214,7 @@ class Disarm(MaintenanceStep):
     def check(self, sample: Sample) -> SafetyCheck:
         reasons = [] if sample.linearizable else [NO_MAJORITY]
         if self.alarm == CORRUPT:
-            reasons += [
-                f"{item.host} {item.found}".strip() for item in data_differences(sample.cluster, sample.hashes)
-            ]
+            reasons += [f"{item.host} {item.found}".strip() for item in data_differences(sample.cluster, sample.hashes)]
             unknown = [str(m) for m in sample.cluster.voters if m.id not in sample.hashes.by_member]
             reasons += [f"it is not known whether {', '.join(unknown)} has the same data"] if unknown else []
         else:

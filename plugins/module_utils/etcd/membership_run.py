@@ -22,7 +22,8 @@ from .member_probe import Connect
 from .membership_plan import MembershipPlan, MembershipRequest, plan_membership, quorum_summary, refused_plan
 from .membership_steps import MembershipStep
 from .operations import is_transient
-from .quorum import Cluster, Member, check_agreement, tolerance
+from .quorum import Cluster, Member, tolerance
+from .quorum_checks import check_agreement
 
 POLL_SECONDS = 0.25
 # Seconds between the two samples of a learner's lag before it is promoted.

@@ -8,16 +8,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from .quorum import (
-    Cluster,
-    Member,
-    SafetyCheck,
-    check_add_learner,
-    check_promotion,
-    check_removal,
-    quorum,
-    voter_counts,
-)
+from .quorum import Cluster, Member, quorum
+from .quorum_checks import SafetyCheck, check_add_learner, check_promotion, check_removal, voter_counts
 
 
 @dataclass(frozen=True)

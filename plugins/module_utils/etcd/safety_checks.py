@@ -18,9 +18,8 @@ from .control_plane_check import ControlPlane, check_take_down
 from .health import Sample
 from .membership_plan import quorum_summary
 from .membership_run import LAG_SPACING
-from .quorum import (
-    Cluster,
-    Member,
+from .quorum import Cluster, Member
+from .quorum_checks import (
     SafetyCheck,
     check_add_learner,
     check_defragmentation,

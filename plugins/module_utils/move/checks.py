@@ -12,7 +12,7 @@ from ..cluster.facts import NodeInfo
 from ..common.findings import Finding, fatal, warning
 from ..common.lost_machine import reach_or, remove_first
 from ..common.next_steps import OR, THEN_RERUN, Manual, NextStep, Playbook, Rerun, SetVariable
-from ..etcd.quorum import check_restart
+from ..etcd.quorum_checks import check_restart
 from ..host.kubelet_files import KUBEADM_FLAGS
 from ..host.stopped_pods import CHECK as STOPPED_PODS
 from .facts import MoveFacts, MoveRequest, MoveStatus

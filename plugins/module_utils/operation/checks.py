@@ -31,7 +31,8 @@ from ..common.next_steps import (
 )
 from ..common.text_tables import host_list
 from ..etcd.membership_plan import quorum_summary
-from ..etcd.quorum import Cluster, check_restart
+from ..etcd.quorum import Cluster
+from ..etcd.quorum_checks import check_restart
 from ..host.stopped_pods import CHECK as STOPPED_PODS
 from ..kube import eviction_guard
 from ..kube.drain_findings import blocked

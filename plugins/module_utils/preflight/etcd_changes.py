@@ -16,7 +16,8 @@ from ..common.findings import Finding, fatal
 from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook
 from ..etcd.cluster_status import EtcdStatus, peer_url
 from ..etcd.membership_plan import plan_steps, quorum_summary, removal_steps
-from ..etcd.quorum import Cluster, Member, check_add_learner
+from ..etcd.quorum import Cluster, Member
+from ..etcd.quorum_checks import check_add_learner
 
 CHECK = "quorum"
 NEXT_STEP = NextStep(

@@ -12,7 +12,8 @@ from ..common.host_choice import best_host
 from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER
 from ..etcd.cluster_status import peer_url
 from ..etcd.membership_plan import MembershipPlan, plan_steps, refused_plan, removal_steps
-from ..etcd.quorum import Cluster, Member, check_add_learner
+from ..etcd.quorum import Cluster, Member
+from ..etcd.quorum_checks import check_add_learner
 from .machines import ALIVE, SERVING, ClusterFacts, HostStatus, MachineToRemove, awaits_replacement, member_of
 
 

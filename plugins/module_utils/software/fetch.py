@@ -20,16 +20,8 @@ from ..common.next_steps import THEN_RERUN, NextStep
 from ..errors import RefusedError, UnreachableError
 from ..host.atomic_write import flushing_stream, make_folders, move, sync_path
 from ..host.file_cache import file_sha256
-from .downloads import (
-    RESERVE_BYTES,
-    Download,
-    Opener,
-    UnusableAnswerError,
-    check_answer,
-    check_content,
-    checksum_in,
-    partial_path,
-)
+from .download_answers import UnusableAnswerError, check_answer, check_content
+from .downloads import RESERVE_BYTES, Download, Opener, checksum_in, partial_path
 
 BLOCK = 256 * 1024
 # Attempts for each URL. Each continues where the last one stopped.

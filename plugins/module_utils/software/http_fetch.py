@@ -21,7 +21,7 @@ from ..common.http_client import client_context
 from ..common.proxies import Proxy
 from ..common.user_text import pem
 from ..errors import InputError
-from .downloads import HttpAnswer
+from .download_answers import HttpAnswer
 
 AGENT = "quorum.kubeadm"
 # Timeout for each read. There is no limit for the whole download.

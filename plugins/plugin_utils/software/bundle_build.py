@@ -31,11 +31,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_arc
     pack,
     sbom,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import (
-    Download,
-    Opener,
-    UnusableAnswerError,
-)
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.download_answers import UnusableAnswerError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.downloads import Download, Opener
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.fetch import published_sum, size_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_fetch import download
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.release_files import (

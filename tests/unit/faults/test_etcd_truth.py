@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import (
-    Cluster,
-    Member,
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum_checks import (
     check_add_learner,
     check_promotion,
     check_removal,

@@ -21,7 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.membership_run
     MembershipRunner,
     MembershipTimeouts,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import check_add_learner, check_restart
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum_checks import check_add_learner, check_restart
 
 MIB = 1 << 20
 Alarms = tuple[tuple[int, str], ...]

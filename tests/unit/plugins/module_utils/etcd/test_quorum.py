@@ -12,6 +12,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd import quorum as subject
+from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd import quorum_checks
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
 
 PEER = "https://192.0.2.{}:2380"
@@ -49,7 +50,7 @@ def test_quorum_and_tolerance(voters: int, needed: int, may_fail: int) -> None:
     ],
 )  # fmt: skip
 def test_restart_a_healthy_member(voters: int, unhealthy: int, allowed: bool) -> None:
-    assert subject.check_restart(cluster(voters, unhealthy), "1").allowed is allowed
+    assert quorum_checks.check_restart(cluster(voters, unhealthy), "1").allowed is allowed
 
 
 @pytest.mark.parametrize(
@@ -57,7 +58,7 @@ def test_restart_a_healthy_member(voters: int, unhealthy: int, allowed: bool) ->
     [(3, 1, True), (5, 1, True), (5, 2, True), (4, 1, True), (2, 1, False), (3, 2, False), (4, 2, False)],
 )
 def test_restart_an_unhealthy_member(voters: int, unhealthy: int, allowed: bool) -> None:
-    assert subject.check_restart(cluster(voters, unhealthy), f"{voters:x}").allowed is allowed
+    assert quorum_checks.check_restart(cluster(voters, unhealthy), f"{voters:x}").allowed is allowed
 
 
 @pytest.mark.parametrize(
@@ -68,7 +69,7 @@ def test_restart_an_unhealthy_member(voters: int, unhealthy: int, allowed: bool)
     ],
 )  # fmt: skip
 def test_remove_an_unhealthy_member(voters: int, unhealthy: int, allowed: bool) -> None:
-    assert subject.check_removal(cluster(voters, unhealthy), f"{voters:x}").allowed is allowed
+    assert quorum_checks.check_removal(cluster(voters, unhealthy), f"{voters:x}").allowed is allowed
 
 
 @pytest.mark.parametrize(
@@ -79,7 +80,7 @@ def test_remove_an_unhealthy_member(voters: int, unhealthy: int, allowed: bool) 
     ],
 )  # fmt: skip
 def test_promote(voters: int, unhealthy: int, allowed: bool) -> None:
-    assert subject.check_promotion(cluster(voters, unhealthy, 0, LEARNER), LEARNER.id, (0, 0)).allowed is allowed
+    assert quorum_checks.check_promotion(cluster(voters, unhealthy, 0, LEARNER), LEARNER.id, (0, 0)).allowed is allowed
 
 
 @pytest.mark.parametrize(
@@ -93,7 +94,7 @@ def test_promote(voters: int, unhealthy: int, allowed: bool) -> None:
     ],
 )
 def test_promote_needs_a_learner_that_has_caught_up(learner: Member, lags: tuple[int, ...], reason: str) -> None:
-    gate = subject.check_promotion(cluster(3, 0, 0, learner), learner.id, lags)
+    gate = quorum_checks.check_promotion(cluster(3, 0, 0, learner), learner.id, lags)
     assert gate.allowed is not bool(reason)
     assert reason in " ".join(gate.reasons)
 
@@ -111,20 +112,20 @@ def test_promote_needs_a_learner_that_has_caught_up(learner: Member, lags: tuple
     ],
 )
 def test_reasons_against_a_restart(state: Cluster, restarting: tuple[str, ...], reason: str) -> None:
-    gate = subject.check_restart(state, "1", restarting=restarting)
+    gate = quorum_checks.check_restart(state, "1", restarting=restarting)
     assert gate.allowed is not bool(reason)
     assert reason in " ".join(gate.reasons)
 
 
 @pytest.mark.parametrize(("voters", "allowed"), [(1, True), (2, True), (3, False)])
 def test_allow_downtime_only_applies_where_downtime_cannot_be_avoided(voters: int, allowed: bool) -> None:
-    gate = subject.check_restart(cluster(voters, max(voters - 2, 0)), "1", allow_downtime=True)
+    gate = quorum_checks.check_restart(cluster(voters, max(voters - 2, 0)), "1", allow_downtime=True)
     assert gate.allowed is allowed
     assert bool(gate.warnings) is allowed
 
 
 def test_the_only_voter_may_be_restarted_although_it_leads() -> None:
-    assert subject.check_restart(cluster(1, 0, 1), "1", allow_downtime=True).allowed
+    assert quorum_checks.check_restart(cluster(1, 0, 1), "1", allow_downtime=True).allowed
 
 
 @pytest.mark.parametrize("leader", [0, 1, 3])
@@ -135,20 +136,20 @@ def test_without_a_leader_everything_else_stays_the_same(leader: int) -> None:
 
 
 def test_no_member_is_removed_that_leads_or_is_alone() -> None:
-    assert "is the leader" in " ".join(subject.check_removal(cluster(3, 0, 1), "1").reasons)
-    assert "is the only voter" in " ".join(subject.check_removal(cluster(1), "1").reasons)
+    assert "is the leader" in " ".join(quorum_checks.check_removal(cluster(3, 0, 1), "1").reasons)
+    assert "is the only voter" in " ".join(quorum_checks.check_removal(cluster(1), "1").reasons)
 
 
 def test_removing_a_healthy_member_of_three_gives_warnings() -> None:
-    gate = subject.check_removal(cluster(3), "1")
+    gate = quorum_checks.check_removal(cluster(3), "1")
     assert gate.allowed
     assert gate.warnings[0] == '"cp1" is healthy'
     assert "2 of 2 voters are healthy, 2 are needed: no other member may fail until one is added" in gate.warnings[1]
 
 
 def test_a_learner_can_be_removed_while_there_is_a_quorum() -> None:
-    assert subject.check_removal(cluster(3, 1, 0, LEARNER), LEARNER.id).allowed
-    assert not subject.check_removal(cluster(3, 2, 0, LEARNER), LEARNER.id).allowed
+    assert quorum_checks.check_removal(cluster(3, 1, 0, LEARNER), LEARNER.id).allowed
+    assert not quorum_checks.check_removal(cluster(3, 2, 0, LEARNER), LEARNER.id).allowed
 
 
 @pytest.mark.parametrize(
@@ -178,7 +179,7 @@ def test_a_learner_can_be_removed_while_there_is_a_quorum() -> None:
     ],
 )
 def test_add_a_learner(state: Cluster, reason: str) -> None:
-    gate = subject.check_add_learner(state, "new", ["https://192.0.2.99:2380"])
+    gate = quorum_checks.check_add_learner(state, "new", ["https://192.0.2.99:2380"])
     assert gate.allowed is not bool(reason), gate.reasons
     assert reason in " ".join(gate.reasons)
 
@@ -199,14 +200,14 @@ OWN = {"name": "new", "peer_urls": ("https://192.0.2.99:2380",)}
     ],
 )
 def test_an_interrupted_join_goes_on_with_its_own_member_and_no_other(state: Cluster, reason: str) -> None:
-    gate = subject.check_add_learner(state, "new", ["https://192.0.2.99:2380"], resumes=True)
+    gate = quorum_checks.check_add_learner(state, "new", ["https://192.0.2.99:2380"], resumes=True)
     assert gate.allowed is not bool(reason), gate.reasons
     assert reason in " ".join(gate.reasons)
 
 
 def test_names_are_compared_exactly() -> None:
-    assert subject.check_add_learner(cluster(3), "cp", ["https://192.0.2.100:2380"]).allowed
-    assert subject.check_add_learner(cluster(3), "cp11", ["https://192.0.2.10:2380"]).allowed
+    assert quorum_checks.check_add_learner(cluster(3), "cp", ["https://192.0.2.100:2380"]).allowed
+    assert quorum_checks.check_add_learner(cluster(3), "cp11", ["https://192.0.2.10:2380"]).allowed
 
 
 @pytest.mark.parametrize(
@@ -217,10 +218,10 @@ def test_names_are_compared_exactly() -> None:
     ],
 )  # fmt: skip
 def test_versions_that_add_while_a_member_is_down(version: str, able: bool) -> None:
-    assert subject.can_add_while_one_is_down(version) is able
+    assert quorum_checks.can_add_while_one_is_down(version) is able
 
 
-@pytest.mark.parametrize("gate", [subject.check_restart, subject.check_removal])
+@pytest.mark.parametrize("gate", [quorum_checks.check_restart, quorum_checks.check_removal])
 def test_an_unknown_member_is_refused(gate: object) -> None:
     assert callable(gate)
     assert gate(cluster(5), "cp1").reasons == ("no member has the ID cp1",)
@@ -250,29 +251,29 @@ BIG, SMALL = (200 << 20, 50 << 20), (200 << 20, 190 << 20)
     ],
 )
 def test_defragment(state: Cluster, sizes: dict[str, tuple[int, int]], reason: str) -> None:
-    gate = subject.check_defragmentation(state, "1", sizes)
+    gate = quorum_checks.check_defragmentation(state, "1", sizes)
     assert gate.allowed is not bool(reason), gate.reasons
     assert reason in " ".join(gate.reasons)
 
 
 def test_a_single_member_is_defragmented_with_allow_downtime() -> None:
-    gate = subject.check_defragmentation(cluster(1, 0, 1), "1", {"1": BIG}, allow_downtime=True)
+    gate = quorum_checks.check_defragmentation(cluster(1, 0, 1), "1", {"1": BIG}, allow_downtime=True)
     assert gate.allowed
     assert gate.warnings
-    assert subject.check_defragmentation(cluster(1), "9", {}).reasons == ("no member has the ID 9",)
+    assert quorum_checks.check_defragmentation(cluster(1), "9", {}).reasons == ("no member has the ID 9",)
 
 
 def test_two_samples_agree_or_do_not() -> None:
-    assert subject.check_agreement(cluster(3, 1), cluster(3, 1), 5.0).allowed
-    assert "4.9 s apart" in " ".join(subject.check_agreement(cluster(3), cluster(3), 4.9).reasons)
+    assert quorum_checks.check_agreement(cluster(3, 1), cluster(3, 1), 5.0).allowed
+    assert "4.9 s apart" in " ".join(quorum_checks.check_agreement(cluster(3), cluster(3), 4.9).reasons)
     assert 'changed between the two samples: "cp3"' in " ".join(
-        subject.check_agreement(cluster(3), cluster(3, 1), 9).reasons
+        quorum_checks.check_agreement(cluster(3), cluster(3, 1), 9).reasons
     )
     assert 'removed between the two samples: "cp3"' in " ".join(
-        subject.check_agreement(cluster(3), cluster(2), 9).reasons
+        quorum_checks.check_agreement(cluster(3), cluster(2), 9).reasons
     )
     assert 'changed between the two samples: "cp3"' in " ".join(
-        subject.check_agreement(cluster(2), cluster(3), 9).reasons
+        quorum_checks.check_agreement(cluster(2), cluster(3), 9).reasons
     )
 
 
@@ -305,14 +306,14 @@ def changed(state: Cluster, identity: str, **change: object) -> Cluster:
 @given(clusters(), st.integers(1, 9))
 def test_an_allowed_restart_keeps_the_quorum(state: Cluster, number: int) -> None:
     identity = f"{number:x}"
-    if subject.check_restart(state, identity).allowed:
+    if quorum_checks.check_restart(state, identity).allowed:
         assert holds(changed(state, identity, healthy=False))
 
 
 @given(clusters(), st.integers(1, 9))
 def test_an_allowed_removal_keeps_the_quorum(state: Cluster, number: int) -> None:
     identity = f"{number:x}"
-    if subject.check_removal(state, identity).allowed:
+    if quorum_checks.check_removal(state, identity).allowed:
         assert holds(state)
         assert holds(without(state, identity))
         assert without(state, identity).voters
@@ -320,7 +321,7 @@ def test_an_allowed_removal_keeps_the_quorum(state: Cluster, number: int) -> Non
 
 @given(clusters())
 def test_an_allowed_addition_keeps_the_quorum_even_when_the_learner_never_starts(state: Cluster) -> None:
-    if subject.check_add_learner(state, "new", ["https://192.0.2.99:2380"]).allowed:
+    if quorum_checks.check_add_learner(state, "new", ["https://192.0.2.99:2380"]).allowed:
         new = Member(id="99", peer_urls=("https://192.0.2.99:2380",), learner=True)
         assert holds(Cluster((*state.members, new)))
 
@@ -328,7 +329,7 @@ def test_an_allowed_addition_keeps_the_quorum_even_when_the_learner_never_starts
 @given(clusters(), st.integers(1, 9))
 def test_an_allowed_promotion_keeps_the_quorum_when_the_new_voter_fails_at_once(state: Cluster, number: int) -> None:
     identity = f"{number:x}"
-    if subject.check_promotion(state, identity, (0, 0)).allowed:
+    if quorum_checks.check_promotion(state, identity, (0, 0)).allowed:
         after = changed(state, identity, learner=False, healthy=len(state.voters) == 1)
         assert holds(after)
 
@@ -339,12 +340,12 @@ def test_every_cluster_up_to_nine_voters(voters: int) -> None:
     for unhealthy in range(voters + 1):
         state = cluster(voters, unhealthy)
         for one in state.members:
-            if subject.check_restart(state, one.id).allowed:
+            if quorum_checks.check_restart(state, one.id).allowed:
                 assert holds(changed(state, one.id, healthy=False))
-            if subject.check_removal(state, one.id).allowed:
+            if quorum_checks.check_removal(state, one.id).allowed:
                 assert holds(without(state, one.id))
         with_learner = cluster(voters, unhealthy, 0, LEARNER)
-        if subject.check_promotion(with_learner, LEARNER.id, (0, 0)).allowed and voters > 1:
+        if quorum_checks.check_promotion(with_learner, LEARNER.id, (0, 0)).allowed and voters > 1:
             assert holds(changed(with_learner, LEARNER.id, learner=False, healthy=False))
 
 
