@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import re
 from pathlib import Path
 
 import yaml
@@ -185,3 +186,10 @@ def test_a_class_name_is_used_once() -> None:
             if isinstance(node, ast.ClassDef) and node.name not in ansible:
                 found.setdefault(node.name, []).append(str(path.relative_to(ROOT)))
     assert not {name: paths for name, paths in found.items() if len(paths) > 1}
+
+
+def test_the_legacy_steps_are_those_that_no_task_names() -> None:
+    files = [*ROOT.glob("playbooks/**/*.yml"), *ROOT.glob("roles/*/tasks/**/*.yml")]
+    named = {name for path in files for name in re.findall(r"\b(?:name|plan_step): (\w+)\b", path.read_text())}
+    legacy = {path.stem for path in (ROOT / "plugins/plugin_utils/steps/legacy").glob("*.py")}
+    assert set(STEPS) - named == legacy
