@@ -15,6 +15,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_set
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import FATAL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import THEN_RERUN, NextStep
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.node_result import kubernetes_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.text_tables import failure_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import component
@@ -55,7 +56,7 @@ def api_via(
     known = [name for name in control_planes if name in hostvars]
     results = {name: result_of(hostvars[name], LATEST_FACTS) for name in known}
     nodes = {name: result["node"] for name, result in results.items() if result.get("node")}
-    members = [name for name, node in nodes.items() if (node.get("kubernetes") or {}).get("admin_conf")]
+    members = [name for name, node in nodes.items() if kubernetes_of(node).get("admin_conf")]
     plans = ((result_of(hostvars[name], [SITE_PLAN]).get("plan") or {}) for name in known)
     seeds = [str(plan["seed"]) for plan in plans if plan.get("seed") in known]
     unknown = [] if any(results.values()) else [name for name in known if not _is_lost(untemplated(hostvars, name))]

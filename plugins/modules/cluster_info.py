@@ -165,6 +165,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.cluster_result import ClusterResult
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import local_volumes, node_heartbeat, webhooks
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import ARGUMENTS, KubeApi, open_api
@@ -177,7 +178,7 @@ STATIC_PODS = {"labelSelector": "tier=control-plane"}
 SYSTEM_PODS = "/api/v1/namespaces/kube-system/pods"
 
 
-def read_upgrade(api: KubeApi, urls: list[str], single: Callable[[str], KubeApi]) -> dict[str, Any]:
+def read_upgrade(api: KubeApi, urls: list[str], single: Callable[[str], KubeApi]) -> ClusterResult:
     """Read what an upgrade needs."""
     answers = ask_all(upgrade_cluster.read_deprecated, urls, single)
     return {
@@ -188,9 +189,19 @@ def read_upgrade(api: KubeApi, urls: list[str], single: Callable[[str], KubeApi]
     }
 
 
-NOT_REQUESTED = dict.fromkeys(
-    ("control_plane_pods", "addons", "deprecated_apis", "metrics_errors", "leases", "silent_nodes")
-) | dict.fromkeys(("blocking_webhooks", "local_volumes", "ceph_osds", "ceph_nodes", "unmanaged_pods"))
+NOT_REQUESTED: ClusterResult = {
+    "control_plane_pods": None,
+    "addons": None,
+    "deprecated_apis": None,
+    "metrics_errors": None,
+    "leases": None,
+    "silent_nodes": None,
+    "blocking_webhooks": None,
+    "local_volumes": None,
+    "ceph_osds": None,
+    "ceph_nodes": None,
+    "unmanaged_pods": None,
+}
 SPEC: dict[str, Any] = {
     **ARGUMENTS,
     "addons": {"type": "bool", "default": False},
@@ -207,7 +218,7 @@ def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     """Read the cluster from one endpoint, and the version of every endpoint."""
     config = load(params["kubeconfig"])
     api = open_api(params, dry_run=check_mode)
-    cluster = {**NOT_REQUESTED, **read(api, config.ca_pem)}
+    cluster: ClusterResult = {**NOT_REQUESTED, **read(api, config.ca_pem)}
     urls = params["endpoints"] or [config.server]
 
     def single(url: str) -> KubeApi:
@@ -228,10 +239,9 @@ def call(params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
         cluster |= local_volumes.read_ceph_osds(api.list, labels, params["volumes_of"])
     if params["leases"]:
         ages = partial(node_heartbeat.read_ages, api.list, api.now)
-        cluster["leases"] = node_heartbeat.settled_ages(ages, params["settle_leases"] or (), time.sleep)
-        cluster["silent_nodes"] = node_heartbeat.silent_nodes(
-            [one["name"] for one in cluster["nodes"]], cluster["leases"]
-        )
+        leases = node_heartbeat.settled_ages(ages, params["settle_leases"] or (), time.sleep)
+        cluster["leases"] = leases
+        cluster["silent_nodes"] = node_heartbeat.silent_nodes([one["name"] for one in cluster["nodes"]], leases)
     return {"changed": False, "cluster": cluster}
 
 

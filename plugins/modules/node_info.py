@@ -125,6 +125,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.node_result import NodeResult
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.node_facts import health, plan
@@ -145,7 +146,7 @@ SPEC: dict[str, Any] = {
 }
 
 
-def upgrade_facts(host: Host, node: dict[str, Any]) -> dict[str, Any]:
+def upgrade_facts(host: Host, node: NodeResult) -> dict[str, Any]:
     from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.host import read_upgrade  # noqa: PLC0415 - only upgrades need it
 
     return read_upgrade(host, node["units"]["kubelet"]["main_pid"], node["kubernetes"]["kubelet_version"])

@@ -47,7 +47,7 @@ def _read_files(files: frozenset[tuple[str, str]]) -> tuple[Result, Result | Non
     host = Files(files)
     running = running_host.read_running(host, NoProbes())
     upgrade = {"static_pods": (running or {}).get("static_pods", {}), "certificates": read_certificates(host)}
-    return read_kubernetes(host), running, upgrade
+    return dict(read_kubernetes(host)), running, upgrade
 
 
 @lru_cache(maxsize=200)

@@ -14,6 +14,7 @@ from urllib.parse import urlsplit
 
 from ..common import unchecked as read
 from ..common.addresses import Network, is_address
+from ..common.node_result import as_kubernetes, as_node, kubernetes_of
 from ..common.version import Version, image_version, known_version
 from ..etcd.cluster_status import EtcdStatus, is_stopped, parse_etcd_status
 from ..firewall.rules import Chain, parse_chains
@@ -321,7 +322,8 @@ def _vrrp(rows: Any) -> tuple[VrrpPeer, ...]:
     )
 
 
-def parse_kubernetes(raw: Mapping[str, Any]) -> KubernetesFacts:
+def parse_kubernetes(kubernetes: Mapping[str, Any]) -> KubernetesFacts:
+    raw = as_kubernetes(kubernetes)
     kubelet_conf, marker = raw.get("kubelet_conf"), raw.get("marker")
     return KubernetesFacts(
         kubelet_version=read.text(raw.get("kubelet_version")),
@@ -371,7 +373,8 @@ def _kernel(release: Any, raw: Mapping[str, Any]) -> KernelFacts:
     )
 
 
-def parse_node_info(name: str, raw: Mapping[str, Any]) -> NodeInfo:
+def parse_node_info(name: str, node: Mapping[str, Any]) -> NodeInfo:
+    raw = as_node(node)
     system, clock, arp = read.mapping(raw.get("os")), read.mapping(raw.get("time")), read.mapping(raw.get("arp"))
     return NodeInfo(
         name=name,
@@ -421,7 +424,7 @@ def parse_node_info(name: str, raw: Mapping[str, Any]) -> NodeInfo:
         etcd=parse_etcd_status(raw.get("etcd")),
         etcd_stopped=is_stopped(raw.get("units")),
         etcd_sync_ms=raw.get("etcd_sync_ms"),
-        kubernetes=parse_kubernetes(read.mapping(raw.get("kubernetes"))),
+        kubernetes=parse_kubernetes(kubernetes_of(raw)),
         settings=parse_settings(raw),
         firewall=parse_chains(read.rows(read.mapping(raw.get("firewall")).get("chains"))),
         controller=read.text(read.mapping(raw.get("firewall")).get("client")),

@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ..common.etcd_result import etcd_of
 from ..common.urls import https_url
 from .quorum import Cluster, Member
 
@@ -52,8 +53,8 @@ def client_url(address: str) -> str:
 
 def parse_etcd_status(raw: Any) -> EtcdStatus | None:
     """Parse node_info's `etcd`. None when no etcd responded."""
-    raw_etcd = raw.get("etcd") if isinstance(raw, Mapping) else None
-    if not isinstance(raw_etcd, Mapping) or not raw_etcd.get("members"):
+    raw_etcd = etcd_of(raw)
+    if not raw_etcd.get("members"):
         return None
     empty = raw_etcd.get("empty")
     members = [Member.from_dict(member) for member in raw_etcd["members"] if isinstance(member, Mapping)]

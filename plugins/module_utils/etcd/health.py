@@ -11,8 +11,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
 
+from ..common.etcd_result import EtcdResult, MemberResult
 from ..common.findings import Finding
 from .client import JsonResponse, member_id, to_int
 from .diagnosis import WHOLE_CLUSTER, all_findings, finding_result, stray_alarm_findings
@@ -66,7 +66,7 @@ class Sample:
         """How many raft log entries a member is behind, or None if unknown."""
         return self.probes[identity].lag(self.newest_index)
 
-    def result(self) -> dict[str, Any]:
+    def result(self) -> EtcdResult:
         """The state as etcd_info returns it."""
         cluster = self.cluster
         voters = len(cluster.voters)
@@ -86,7 +86,7 @@ class Sample:
             "findings": [finding_result(finding) for finding in self.findings],
         }
 
-    def _member_result(self, member: Member) -> dict[str, Any]:
+    def _member_result(self, member: Member) -> MemberResult:
         probe = self.probes[member.id]
         differs = "has different data than other members" if member.id in self.hashes.differing else ""
         return {

@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ..common.etcd_result import MemberResult
 from ..errors import InputError
 
 # Maximum lag, in log entries, for a member to count as caught up. etcd itself allows promotion at 90% of the leader's
@@ -45,9 +46,19 @@ class Member:
         """etcd learns a member's name only when that member starts for the first time."""
         return bool(self.name)
 
-    def as_dict(self) -> dict[str, Any]:
-        values = {name: list(value) if isinstance(value, tuple) else value for name, value in vars(self).items()}
-        return {**values, "started": self.started, "version": self.version or None}
+    def as_dict(self) -> MemberResult:
+        return {
+            "id": self.id,
+            "name": self.name,
+            "peer_urls": list(self.peer_urls),
+            "client_urls": list(self.client_urls),
+            "learner": self.learner,
+            "healthy": self.healthy,
+            "leader": self.leader,
+            "version": self.version or None,
+            "alarms": list(self.alarms),
+            "started": self.started,
+        }
 
     @classmethod
     def from_dict(cls, raw: Mapping[str, Any]) -> Member:

@@ -12,6 +12,7 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
+from ..common.node_result import NodeResult
 from ..common.paths import CONTAINERD_CONFIG, CONTAINERD_IMPORTS, CONTAINERD_ROOT
 from .host import Host
 
@@ -84,7 +85,7 @@ def read_cgroup_controllers(host: Host) -> list[str] | None:
     return [*unified.split(), "devices", *(["freezer"] if can_freeze else [])]
 
 
-def read_prerequisites(host: Host) -> dict[str, Any]:
+def read_prerequisites(host: Host) -> NodeResult:
     """Prerequisites of kubeadm and the images, apart from the kernel's features."""
     return {
         "cgroup_controllers": read_cgroup_controllers(host),
@@ -218,7 +219,7 @@ def clock_synchronized() -> bool | None:
     return not status & STA_UNSYNC
 
 
-def read_identity(host: Host) -> dict[str, Any]:
+def read_identity(host: Host) -> NodeResult:
     """The machine's hostname and IDs. In a container, product_uuid is None because DMI describes the host."""
     container = _line(host, "/run/systemd/container")
     product = None if container else _line(host, "/sys/class/dmi/id/product_uuid")
@@ -233,7 +234,7 @@ def read_identity(host: Host) -> dict[str, Any]:
     }
 
 
-def read_hardware(host: Host) -> dict[str, Any]:
+def read_hardware(host: Host) -> NodeResult:
     return {
         "cpu_count": os.cpu_count() or 0,
         "memory_mib": parse_meminfo(host.read_text("/proc/meminfo") or ""),

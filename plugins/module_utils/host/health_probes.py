@@ -18,6 +18,7 @@ from typing import Any
 
 from ..common.http_client import Connection, answered, probe, ready_url
 from ..common.log_lines import last_errors
+from ..common.node_result import NodeResult
 from ..common.paths import CONTAINERD_ROOT, HAPROXY_SOCKET, STATIC_PODS
 from ..common.units import EVICTION_GUARD_STATUS
 from ..errors import UnreachableError
@@ -47,7 +48,7 @@ _ETCD_METRICS = re.compile(
 )
 
 
-def read_health(host: Host, node: Mapping[str, Any]) -> dict[str, Any]:
+def read_health(host: Host, node: NodeResult) -> dict[str, Any]:
     """node: the other facts of node_info."""
     units = {name: unit["active"] for name, unit in node["units"].items() if unit["enabled"] != "not-found"}
     manifests = {name: host.read_text(f"{STATIC_PODS}/{name}.yaml") for name in (*HEALTH_ENDPOINTS, "etcd")}
@@ -93,7 +94,7 @@ def read_proxy_servers(host: Host) -> str:
 
 
 def _probes(
-    host: Host, node: Mapping[str, Any], static_pods: Mapping[str, str], running: set[str]
+    host: Host, node: NodeResult, static_pods: Mapping[str, str], running: set[str]
 ) -> dict[str, Callable[[], str]]:
     """Each probe returns an error, or "" for a daemon that works."""
     probes: dict[str, Callable[[], str]] = {}

@@ -12,6 +12,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..common.kubelet_fields import IDENTITY
+from ..common.node_result import KubernetesResult
 from ..common.unchecked import mapping, rows
 from ..errors import KubeadmError
 from .file_cache import json_object
@@ -132,7 +133,7 @@ def read_drop_in_edits(host: Host) -> list[dict[str, Any]]:
     return edits
 
 
-def read_kubelet_service(host: Host) -> dict[str, Any]:
+def read_kubelet_service(host: Host) -> KubernetesResult:
     """Facts for the `kubernetes` part of node_info."""
     override = _node_ip([flag for path in EXTRA_FLAGS for flag in read_flags(host, path)])
     return {

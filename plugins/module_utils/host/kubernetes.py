@@ -11,6 +11,7 @@ from dataclasses import asdict
 from typing import Any
 
 from ..common import paths
+from ..common.node_result import KubernetesResult, as_kubernetes
 from ..common.paths import CA_ROTATION
 from ..common.pem import only_certificates
 from ..load_balancer.endpoint_record import RECORD as ENDPOINT_RECORD
@@ -184,12 +185,12 @@ def _second_manifests(host: Host) -> dict[str, Any]:
     return report_second_manifests(host)
 
 
-def read_kubernetes(host: Host) -> dict[str, Any]:
+def read_kubernetes(host: Host) -> KubernetesResult:
     etc = "/etc/kubernetes"
     kubelet_conf = host.read_text(f"{etc}/kubelet.conf")
     marker, initial, unfinished = read_marker(host), etcd_initial(host), read_unfinished(host)
     return {
-        **read_versions(host),
+        **as_kubernetes(read_versions(host)),
         "ca_pem": only_certificates(host.read_text(f"{etc}/pki/ca.crt")) or None,
         "etcd_ca_pem": only_certificates(host.read_text(f"{etc}/pki/etcd/ca.crt")) or None,
         "front_proxy_ca_pem": only_certificates(host.read_text(f"{etc}/pki/front-proxy-ca.crt")) or None,
@@ -198,7 +199,7 @@ def read_kubernetes(host: Host) -> dict[str, Any]:
         "admin_conf": host.exists(f"{etc}/admin.conf"),
         "bootstrap_conf": host.exists(f"{etc}/bootstrap-kubelet.conf"),
         "manifests": read_manifests(host),
-        **_second_manifests(host),
+        **as_kubernetes(_second_manifests(host)),
         "proxied_pods": proxied_pods(host),
         "etcd_servers": etcd_servers(host.read_text(f"{etc}/manifests/kube-apiserver.yaml") or ""),
         "damaged": read_damaged(host.read_text) | read_missing_keys(host),

@@ -12,6 +12,7 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.node_result import NodeResult
 from .host import Host
 
 LISTEN = "0A"
@@ -163,7 +164,7 @@ def read_listening(host: Host, ports: list[int]) -> list[dict[str, Any]]:
     return [{"port": p, "address": a, "process": name} for (p, a), name in sorted(rows.items())]
 
 
-def read_network(host: Host) -> dict[str, Any]:
+def read_network(host: Host) -> NodeResult:
     addresses, macs = parse_addresses(host.run(["ip", "-j", "addr"]).out)
     ipv4 = parse_route4(host.read_text("/proc/net/route") or "")
     ipv6 = parse_route6(host.read_text("/proc/net/ipv6_route") or "")

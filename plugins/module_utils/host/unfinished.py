@@ -11,6 +11,7 @@ from typing import Any
 
 from ..common.lost_machine import remove_first
 from ..common.next_steps import OR, NextStep, Playbook
+from ..common.node_result import kubernetes_of
 from ..common.report_rows import Row, names
 from ..common.unchecked import mapping
 from ..errors import RefusedError
@@ -47,9 +48,7 @@ class Unfinished:
 
 def find_unfinished(nodes: Mapping[str, Mapping[str, Any] | None]) -> list[Unfinished]:
     """nodes: what node_info has returned for each host, or None if the host was not read."""
-    records = {
-        name: mapping(mapping(mapping(node).get("kubernetes")).get("unfinished")) for name, node in nodes.items()
-    }
+    records = {name: mapping(kubernetes_of(node).get("unfinished")) for name, node in nodes.items()}
     unfinished = []
     for operation in OPERATIONS:
         stages = {host: str(stages[operation.name]) for host, stages in records.items() if operation.name in stages}

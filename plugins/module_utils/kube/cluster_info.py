@@ -9,6 +9,7 @@ from collections.abc import Iterable, Mapping
 from datetime import datetime
 from typing import Any
 
+from ..common.cluster_result import ApiNodeResult
 from ..common.times import format_time
 from ..common.yaml_source import load_yaml
 from ..errors import InputError
@@ -21,7 +22,7 @@ KUBEADM_CONFIG = "/api/v1/namespaces/kube-system/configmaps/kubeadm-config"
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 
 
-def node(obj: Object) -> dict[str, Any]:
+def node(obj: Object) -> ApiNodeResult:
     parsed = read_node(obj)
     metadata, spec, status = obj["metadata"], obj.get("spec") or {}, obj.get("status") or {}
     labels = metadata.get("labels") or {}

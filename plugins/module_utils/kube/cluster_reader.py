@@ -9,6 +9,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from ..common.cluster_result import ClusterResult
 from ..common.times import format_time
 from ..common.x509 import ca_hash
 from ..errors import KubeadmError
@@ -35,7 +36,7 @@ def ask_all(
         return dict(zip(urls, pool.map(lambda url: ask(single(url)), urls)))
 
 
-def read(api: KubeApi, ca_pem: str) -> dict[str, Any]:
+def read(api: KubeApi, ca_pem: str) -> ClusterResult:
     """Read the cluster-wide state, which any one endpoint can provide."""
     nodes = sorted(map(cluster_info.node, api.list(node_path())), key=lambda node: str(node["name"]))
     return {

@@ -9,6 +9,7 @@ import re
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 
+from ..common.cluster_result import ClusterResult
 from .label_selectors import satisfies
 
 Object = Mapping[str, Any]
@@ -43,7 +44,7 @@ def read_local_volumes(
     return sorted(lost, key=lambda volume: volume["claim"])
 
 
-def read_ceph_osds(list_objects: ListObjects, nodes: Mapping[str, Labels], names: Collection[str]) -> dict[str, Any]:
+def read_ceph_osds(list_objects: ListObjects, nodes: Mapping[str, Labels], names: Collection[str]) -> ClusterResult:
     """Find Rook's OSDs on the nodes' disks, which have no PersistentVolume. Returns two results of cluster_info."""
     by_hostname = {labels.get(HOSTNAME, name): name for name, labels in nodes.items()}
     osds: dict[str, list[str]] = {}

@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..cluster import backup_encryption
+from ..common.node_result import NodeResult
 from ..common.paths import CONTAINERD_ROOT, PACKAGE_RECORD
 from ..common.units import EVICTION_GUARD
 from ..firewall import detect as firewall
@@ -41,8 +42,8 @@ class OptionalReaders:
     receipts: Callable[[Host], Facts] | None = None
     settings: Callable[[Host, network_probes.BackgroundProbes], Callable[[Facts], Facts | None]] | None = None
     component_files: Callable[[Host, dict[str, Any]], Facts | None] | None = None
-    upgrade: Callable[[Host, Facts], Facts] | None = None
-    health: Callable[[Host, Facts], Facts] | None = None
+    upgrade: Callable[[Host, NodeResult], Facts] | None = None
+    health: Callable[[Host, NodeResult], Facts] | None = None
     certificates: Callable[[Host, dict[str, Any]], list[Facts]] | None = None
 
 
@@ -54,7 +55,7 @@ def package_facts(host: Host, names: list[str]) -> dict[str, str | None]:
     return read_finished_packages(host, names)
 
 
-def collect(host: Host, params: dict[str, Any], readers: OptionalReaders) -> dict[str, Any]:
+def collect(host: Host, params: dict[str, Any], readers: OptionalReaders) -> NodeResult:
     """Slow queries run in the background while the files are read."""
     busy = still_busy(params["settle_seconds"])
     network = host_net.read_network(host)
@@ -68,7 +69,7 @@ def collect(host: Host, params: dict[str, Any], readers: OptionalReaders) -> dic
         host_queries.query_network(background, params, network)
     units = read_units(host, [*UNITS, *firewall.UNITS, "systemd-resolved"])
     moved = {CONTAINERD_ROOT: params["containerd_root"]} if params["containerd_root"].startswith("/") else {}
-    node = {
+    node: NodeResult = {
         **facts.read_identity(host),
         **facts.read_hardware(host),
         **facts.read_prerequisites(host),
@@ -100,9 +101,12 @@ def collect(host: Host, params: dict[str, Any], readers: OptionalReaders) -> dic
     node["kubernetes"]["api"] = {url: answers[f"api {url}"] for url in api_urls}
     node["kubernetes"]["endpoint_addresses"] = answers.get("endpoint", [])
     node["kubernetes"]["busy"] = busy
-    asked = {"etcd": answers.get("etcd"), "arp": answers.get("arp"), "vrrp": answers.get("vrrp", [])}
     node["etcd_sync_ms"] = answers.get("disk")
-    return {**node, **asked, "running": running(answers) if running else None}
+    node["etcd"] = answers.get("etcd")
+    node["arp"] = answers.get("arp")
+    node["vrrp"] = answers.get("vrrp", [])
+    node["running"] = running(answers) if running else None
+    return node
 
 
 def read_node(params: dict[str, Any], readers: OptionalReaders) -> dict[str, Any]:

@@ -11,13 +11,14 @@ from __future__ import annotations
 from typing import Any
 
 from ..common.host_timeouts import scaled
+from ..common.node_result import NodeResult
 from ..host.host import Host
 from .collect import OptionalReaders
 
 PORT_SECONDS = 3.0
 
 
-def health_facts(host: Host, node: dict[str, Any]) -> dict[str, Any]:
+def health_facts(host: Host, node: NodeResult) -> dict[str, Any]:
     from ..host.health_probes import read_health  # noqa: PLC0415 - see above
     from ..software.damage import read_damaged_software  # noqa: PLC0415 - see above
 

@@ -11,6 +11,7 @@ from functools import partial
 from typing import Any
 
 from ..common.addresses import is_address
+from ..common.node_result import NodeResult
 from ..common.paths import ADMIN_CONF, KUBELET_CONF
 from ..common.urls import host_port, is_base_url, split_endpoint, with_port
 from ..errors import InputError
@@ -89,7 +90,7 @@ def query_etcd_disk(background: host_probe.BackgroundProbes, host: Host) -> None
         background.start("disk", partial(sync_milliseconds, host.real(ETCD_DATA)), 1000 * DISK_TIMEOUT, DISK_TIMEOUT)
 
 
-def query_network(background: host_probe.BackgroundProbes, params: dict[str, Any], network: dict[str, Any]) -> None:
+def query_network(background: host_probe.BackgroundProbes, params: dict[str, Any], network: NodeResult) -> None:
     """Listen for VRRP advertisements of the address's family, and find out which machine already has the address."""
     seconds, family = params["vrrp_listen_seconds"], 6 if ":" in (params["arp_probe"] or {}).get("address", "") else 4
     if seconds > 0:
@@ -101,7 +102,7 @@ def query_network(background: host_probe.BackgroundProbes, params: dict[str, Any
         query_arp(background, params["arp_probe"], network)
 
 
-def query_arp(background: host_probe.BackgroundProbes, wanted: dict[str, Any], network: dict[str, Any]) -> None:
+def query_arp(background: host_probe.BackgroundProbes, wanted: dict[str, Any], network: NodeResult) -> None:
     """Probe on the given interface, or else on the one whose subnet contains the address."""
     address = wanted["address"]
     interface = wanted["interface"] or host_net.interface_for(address, network["addresses"]) or ""

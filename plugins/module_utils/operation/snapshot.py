@@ -17,9 +17,11 @@ from typing import Any, Generic, TypeVar, cast
 
 from ..cluster.endpoint_host import endpoint_host, resolved_on
 from ..cluster.facts import NodeInfo, parse_node_info
+from ..common.cluster_result import ClusterResult
 from ..common.findings import Finding
 from ..common.host_choice import best_host
 from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, MONITOR, WORKER
+from ..common.node_result import NodeResult
 from ..etcd.quorum import Cluster
 from .maintenance import MACHINE, Maintenance, Topology, plan_maintenance
 
@@ -65,7 +67,7 @@ class Machine:
     # Why the host could not be read, or "" if it responded.
     problem: str = ""
     # The `node` result of node_info. Plans use `facts`, and parse only their own sections from this.
-    report: Mapping[str, Any] = field(default_factory=dict)
+    report: NodeResult = field(default_factory=NodeResult)
     # None if it has not joined, or if the API is down.
     node: ApiNode | None = None
 
@@ -98,7 +100,7 @@ class ApiStatus:
     # The version that the API server of each control plane reports, or "" if it does not respond.
     versions: Mapping[str, str] = field(default_factory=dict)
     # The `cluster` result of cluster_info, for the sections that only one operation requests.
-    report: Mapping[str, Any] = field(default_factory=dict)
+    report: ClusterResult = field(default_factory=ClusterResult)
 
 
 @dataclass(frozen=True)

@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ..common.etcd_result import etcd_of
 from ..common.unchecked import mapping, rows
 from ..reset.owned import LINKS
 
@@ -40,7 +41,7 @@ def _reset(facts: Facts) -> Facts:
 
 
 def _without_member(facts: Facts, name: str) -> Facts:
-    status = mapping(mapping(facts.get("etcd")).get("etcd"))
+    status = etcd_of(facts.get("etcd"))
     if not status:
         return facts
     members = [member for member in rows(status.get("members")) if member.get("name") != name]

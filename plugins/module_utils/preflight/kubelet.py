@@ -13,6 +13,7 @@ from ..common.findings import FATAL, Finding, fatal, warning
 from ..common.kubelet_checks import cluster_problems, node_problems
 from ..common.kubelet_settings import NEW_CLUSTER_DEFAULTS, SHUTDOWN, KubeletSettings, MachineSize, parse_settings
 from ..common.next_steps import OR, NextStep, SetVariable
+from ..common.node_result import kubernetes_of
 from ..common.report_rows import names
 from ..common.unchecked import items, mapping, number
 from ..common.version import Version
@@ -23,11 +24,11 @@ Facts = Mapping[str, Any]
 
 
 def is_joined(node: Facts) -> bool:
-    return bool(mapping(node.get("kubernetes")).get("kubelet_conf"))
+    return bool(kubernetes_of(node).get("kubelet_conf"))
 
 
 def _kubelet(node: Facts) -> Facts:
-    return mapping(mapping(node.get("kubernetes")).get("kubelet"))
+    return mapping(kubernetes_of(node).get("kubelet"))
 
 
 def recorded_defaults(nodes: Iterable[Facts]) -> list[str]:

@@ -12,6 +12,7 @@ from typing import Any
 from ..cluster.endpoint_host import endpoint_host, resolved_on
 from ..cluster.facts import NodeInfo, parse_node_info
 from ..cluster.foreign_vip import foreign_balancers
+from ..common.cluster_result import ClusterResult
 from ..common.findings import FATAL, Finding
 from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER, key_of
 from ..etcd.membership_plan import MembershipPlan
@@ -45,7 +46,7 @@ class RemovalInputs:
     unreachable: Mapping[str, str]
     unreadable: Mapping[str, str]
     # The `cluster` result of cluster_info, with Leases and local volumes.
-    cluster: Mapping[str, Any]
+    cluster: ClusterResult
     # Control planes whose own API server responds.
     live_apis: frozenset[str]
     vip: str
@@ -153,7 +154,7 @@ def _host(inputs: RemovalInputs, name: str) -> HostStatus:
     )
 
 
-def _nodes(cluster: Mapping[str, Any]) -> dict[str, NodeStatus]:
+def _nodes(cluster: ClusterResult) -> dict[str, NodeStatus]:
     ages = cluster.get("leases") or {}
     return {
         str(raw["name"]): NodeStatus(

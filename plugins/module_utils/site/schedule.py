@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..common import pem
+from ..common.node_result import kubernetes_of
 from ..common.urls import host_port
 from .etcd_actions import JOIN as ETCD_JOIN
 from .etcd_actions import KEEP as ETCD_KEEP
@@ -189,7 +190,7 @@ class SiteSchedule:
 
     def _is_unguarded(self, name: str) -> bool:
         """Whether a stacked member would start without its data. New members are guarded by their init or join."""
-        start = (self._nodes.get(name, {}).get("kubernetes") or {}).get("etcd_start") or {}
+        start = kubernetes_of(self._nodes.get(name, {})).get("etcd_start") or {}
         return bool(start.get("without_data", "refuses") != "refuses")
 
     def stages(self) -> dict[str, list[str]]:
@@ -220,7 +221,7 @@ class SiteSchedule:
     def inputs(self, name: str) -> dict[str, Any]:
         """The values that the plays pass to the roles on this host."""
         plan, layout = self._plan, self._layout
-        marker = (self._nodes.get(name, {}).get("kubernetes") or {}).get("marker")
+        marker = kubernetes_of(self._nodes.get(name, {})).get("marker")
         return {
             "seed": plan["seed"],
             "seed_address": layout["control_plane_addresses"].get(plan["seed"], ""),

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from ..common.node_result import kubernetes_of
 from ..common.report_rows import names
 from ..common.text_tables import aligned, natural, wrap
 from ..common.unchecked import mapping, rows
@@ -104,7 +105,7 @@ def summarize(
     backup: str,
 ) -> dict[str, str]:
     """nodes: from node_info. checked: all rows of the diagnosis. expiry: the certificate that expires first."""
-    images = (mapping(mapping(mapping(node).get("kubernetes")).get("manifests")) for node in nodes.values())
+    images = (mapping(kubernetes_of(node).get("manifests")) for node in nodes.values())
     servers = _versions(
         str(image.get("kube-apiserver") or "").partition("@")[0].rpartition(":v")[2] for image in images
     )

@@ -11,6 +11,7 @@ from datetime import date
 from typing import Any
 
 from ..common.next_steps import NextStep, read_step, step_entries
+from ..common.node_result import kubernetes_of
 from ..common.report_rows import counted
 from ..common.text_tables import host_list, wrap
 from ..common.unchecked import mapping, rows
@@ -26,7 +27,7 @@ STALE_DAYS = 90
 def _running(nodes: Mapping[str, Facts | None], etcd: Facts) -> Iterator[tuple[str, Version | None, str]]:
     """Each component, its version and its host."""
     for name, node in nodes.items():
-        facts = mapping(mapping(node).get("kubernetes"))
+        facts = kubernetes_of(node)
         yield KUBERNETES, image_version(str(mapping(facts.get("manifests")).get("kube-apiserver") or "")), name
         # A load balancer or an etcd machine may have a container runtime that is not the cluster's.
         if facts.get("kubelet_conf"):

@@ -33,6 +33,7 @@ from ..common.next_steps import (
     join_steps,
     read_step,
 )
+from ..common.node_result import kubernetes_of
 from ..common.report_rows import Row, names
 from ..common.units import EVICTION_GUARD
 from ..etcd.diagnosis import ALARM_STEPS, QUOTA_PREFIX
@@ -194,7 +195,7 @@ def unreachable_row(name: str, problem: str) -> Row:
 
 
 def check_stopped_pods(hosts: HostResults) -> list[Row]:
-    stopped = {name: StoppedPods.of((node or {}).get("kubernetes") or {}) for name, node in hosts.results.items()}
+    stopped = {name: StoppedPods.of(kubernetes_of(node)) for name, node in hosts.results.items()}
     return [
         Row("static pods", name, "fail", pods.found, pods.next_step(name))
         for name, pods in stopped.items()
@@ -258,7 +259,7 @@ def _is_fresh(node: Mapping[str, Any]) -> bool:
 def check_eviction_guard(hosts: HostResults) -> list[Row]:
     """Every control plane should run the guard, because any of them may be the one that is left."""
     facts = {name: node for name, node in hosts.results.items() if node}
-    planes = [name for name in facts if "kube-apiserver" in (facts[name].get("kubernetes") or {}).get("manifests", ())]
+    planes = [name for name in facts if "kube-apiserver" in kubernetes_of(facts[name]).get("manifests", ())]
     if not hosts.wants_eviction_guard:
         running = [name for name in planes if eviction_guard.is_running(facts[name])]
         found = f"{EVICTION_GUARD} is running, although the inventory turns it off or has local proxies"

@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ..common.next_steps import OR, NextStep, Playbook
+from ..common.node_result import kubernetes_of
 from ..common.report_rows import Row, names
 from ..host.etcd_manifest import BOOTSTRAPS, REJOINS
 from ..host.etcd_start import DATA_DIR, MANIFEST
@@ -25,7 +26,7 @@ def check_etcd_start(
     nodes: Mapping[str, Mapping[str, Any] | None], expected: Sequence[str], etcd: Mapping[str, Any]
 ) -> list[Row]:
     """`nodes` holds the results of node_info. `etcd` is the result of etcd_info, or empty if no member responded."""
-    facts = {name: ((nodes.get(name) or {}).get("kubernetes") or {}).get("etcd_start") for name in expected}
+    facts = {name: kubernetes_of(nodes.get(name)).get("etcd_start") for name in expected}
     starts: dict[str, Mapping[str, Any]] = {name: start for name, start in facts.items() if start}
     healthy = {str(member.get("name")): bool(member.get("healthy")) for member in etcd.get("members") or []}
     rows = [row for name, start in starts.items() for row in _warnings(name, start)]

@@ -12,6 +12,7 @@ from typing import Any
 from ..cluster.scope import PLANES
 from ..common.addresses import is_address, parse_address
 from ..common.next_steps import OR, Manual, NextStep, Playbook, Shell
+from ..common.node_result import kubernetes_of
 from ..common.report_rows import Row, names
 from ..common.unchecked import mapping
 from ..common.urls import split_endpoint
@@ -104,7 +105,7 @@ def _check_proxy(name: str, node: Facts, control_planes: Mapping[str, str]) -> R
 def check_local_proxies(hosts: HostResults) -> list[Row]:
     """Other checks report the nodes that are unreachable or have not joined."""
     facts = {name: mapping(hosts.results.get(name)) for name in hosts.local_proxies}
-    joined = {name: node for name, node in facts.items() if mapping(node.get("kubernetes")).get("kubelet_conf")}
+    joined = {name: node for name, node in facts.items() if kubernetes_of(node).get("kubelet_conf")}
     rows = [_check_proxy(name, node, hosts.control_plane_addresses) for name, node in joined.items()]
     problems = [row for row in rows if row.status == "fail" or row.suspect]
     warnings = [row for row in rows if row.status == "warn" and not row.suspect]

@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterator, Mapping
 from ..cluster.facts import PacketFilterFacts, parse_packet_filter
 from ..common.addresses import split
 from ..common.next_steps import NextStep, Playbook
+from ..common.node_result import kubernetes_of
 from ..common.report_rows import Row, names
 from ..common.unchecked import mapping
 from ..firewall.packet_filter import parse_filter
@@ -43,7 +44,7 @@ def check_packet_filters(hosts: HostResults, joined: Collection[str], read: Coll
         return
     current = {name: node for name, node in facts.items() if read is None or name in read}
     machines = {
-        name: split(mapping(current.get(name, {}).get("kubernetes")).get("node_ip") or "")
+        name: split(kubernetes_of(current.get(name, {})).get("node_ip") or "")
         for name in (*(node for node in hosts.nodes if node in joined), *hosts.etcd)
     }
     verdicts: dict[tuple[str, str], list[str]] = {}

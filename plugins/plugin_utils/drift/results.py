@@ -12,6 +12,7 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import NodeInfo, parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.live_inputs import ENCRYPT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.node_address import settings_before_move
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.cluster_result import cluster_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.secret_flags import shown_value
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.unchecked import mapping
@@ -96,7 +97,7 @@ class DriftCollector:
 
     def _membership(self, nodes: Mapping[str, NodeInfo], api: Result) -> None:
         plan, layout = self.planned["plan"], self.layout
-        listed = mapping(self._usable("", cluster.NODES, api).get("cluster")).get("nodes")
+        listed = cluster_of(self._usable("", cluster.NODES, api)).get("nodes")
         if listed is not None:
             self.found += cluster.compare_nodes(layout["nodes"], listed, plan["joined"])
         by_name = {node["name"]: node for node in listed or ()}

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.etcd_result import etcd_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.catalog import PARTITION
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.checks import (
     BalancerFacts,
@@ -94,7 +95,7 @@ def collect(options: Mapping[str, Any], hostvars: Hostvars) -> tuple[DrillFacts,
     planes, balancers = options["control_planes"], options["balancers"]
     hosts = [*planes, *options["etcd_hosts"]]
     machines, settings = read_machines(dict.fromkeys([*planes, *balancers, *options["workers"]]), hostvars)
-    etcd = plain(options["etcd"].get("etcd") or {})
+    etcd = etcd_of(plain(options["etcd"]))
     nodes: Sequence[Mapping[str, Any]] = options["cluster_result"].get("nodes") or []
     verified = options["verified"]
     facts = DrillFacts(

@@ -12,6 +12,11 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import endpoint_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.addresses import first
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.cluster_result import (
+    ApiNodeResult,
+    ClusterResult,
+    cluster_of,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import ETCD
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import split_endpoint
@@ -61,7 +66,7 @@ class Inspection:
     local_proxies: Sequence[str] = ()
 
     def snapshot(self) -> ClusterSnapshot[Machine]:
-        cluster = self.api.get("cluster") or {}
+        cluster = cluster_of(self.api)
         nodes = {node["name"]: _node(node) for node in cluster.get("nodes") or []}
         machines = tuple(self._machine(name, nodes.get(name)) for name in self.roles)
         etcd, etcd_problem = self._etcd(machines)
@@ -96,7 +101,7 @@ class Inspection:
         problem = "" if "node" in result else problem_of(result)[1]
         return Machine(name, tuple(self.roles[name]), problem, result.get("node") or {}, node)
 
-    def _api(self, cluster: Result) -> ApiStatus:
+    def _api(self, cluster: ClusterResult) -> ApiStatus:
         if "cluster" not in self.api:
             return ApiStatus(problem=problem_of(self.api)[1])
         answers = cluster.get("api_versions") or {}
@@ -112,7 +117,7 @@ class Inspection:
         return Cluster(()), next((str(answer["msg"]) for answer in answers if answer.get("msg")), "no member responded")
 
 
-def _node(node: Result) -> ApiNode:
+def _node(node: ApiNodeResult) -> ApiNode:
     return ApiNode(
         name=node["name"],
         ready=bool(node.get("ready")),

@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.node_result import kubernetes_of
+
 from ..actions.host_results import result_of, untemplated
 from ..actions.plain_values import plain
 from ..actions.registers import PREFLIGHT_FACTS
@@ -19,4 +21,4 @@ def joined_nodes(task_vars: Mapping[str, Any]) -> dict[str, Any]:
         name: plain(result_of(untemplated(task_vars["hostvars"], name), [PREFLIGHT_FACTS]).get("node")) or {}
         for name in task_vars.get("ansible_play_hosts_all") or ()
     }
-    return {name: node for name, node in facts.items() if (node.get("kubernetes") or {}).get("kubelet_conf")}
+    return {name: node for name, node in facts.items() if kubernetes_of(node).get("kubelet_conf")}

@@ -12,6 +12,7 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.api_responses import ApiAddresses
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import API_PORT, address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.running_host import read_stored
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.node_result import kubernetes_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
@@ -70,7 +71,7 @@ def read_kubeconfig(
     control_planes = [name for name, host in hosts.items() if "control_plane" in host["groups"]]
     path = run_kubeconfig.in_use(str(cluster.get("kube_kubeconfig") or ""))
     ca_pem = kubeconfig_ca(path)
-    read = [nodes[name].get("kubernetes") or {} for name in control_planes if name in nodes]
+    read = [kubernetes_of(nodes[name]) for name in control_planes if name in nodes]
     if not ca_pem or len(read) == len(control_planes) or any(facts.get("kubelet_conf") for facts in read):
         return {}
     if cluster.get("kube_api_via", "localhost") != "localhost":

@@ -19,6 +19,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.host_choice import best_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.node_result import kubernetes_of
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
 
 SPEC: dict[str, Any] = {
@@ -32,7 +33,7 @@ CONTROLLER = "localhost"
 def choose_api_host(results: Mapping[str, Mapping[str, Any]]) -> str:
     """If no control plane responds, keep the controller, whose error message lists every API address."""
     nodes = {name: result["node"] for name, result in results.items() if result.get("node")}
-    members = [name for name, node in nodes.items() if (node.get("kubernetes") or {}).get("admin_conf")]
+    members = [name for name, node in nodes.items() if kubernetes_of(node).get("admin_conf")]
     return best_host(nodes, members) or CONTROLLER
 
 

@@ -28,6 +28,7 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import KubernetesFacts, parse_kubernetes
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.node_result import kubernetes_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import known_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
@@ -53,7 +54,7 @@ SPEC: dict[str, Any] = {
 def facts_of(results: Mapping[str, Any]) -> dict[str, KubernetesFacts]:
     """The facts of the hosts that have responded."""
     nodes = {name: result["node"] for name, result in results.items() if "node" in result}
-    return {name: parse_kubernetes(node.get("kubernetes") or {}) for name, node in nodes.items()}
+    return {name: parse_kubernetes(kubernetes_of(node)) for name, node in nodes.items()}
 
 
 def from_api(kubeconfig: str, endpoints: list[str]) -> ClusterVersion | None:

@@ -21,7 +21,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import BALANCERS, ETCD, PLANES, WORKERS
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.unchecked import mapping
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.node_result import kubernetes_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.stopped_pods import RESTART, StoppedPods
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished, require_permitted
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
@@ -53,7 +53,7 @@ class Step(PlanAction):
         }
         unfinished = find_unfinished({name: node for name, node in nodes.items() if name not in options["leaving"]})
         playbook = str(result_of(task_vars, [PLAYBOOK_OPTIONS]).get("playbook", ""))
-        facts = {name: mapping(mapping(node).get("kubernetes")) for name, node in nodes.items()}
+        facts = {name: kubernetes_of(node) for name, node in nodes.items()}
         # The operation's own playbook knows what to do about a load balancer.
         balancers = task_vars.get("groups", {}).get(BALANCERS, ())
         lost = [

@@ -24,6 +24,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import READY_STATUS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.node_result import kubernetes_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.unchecked import mapping
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.host_results import result_of, untemplated
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plan_action import PlanAction
@@ -65,7 +66,7 @@ class Step(PlanAction):
         nodes = {
             name: result_of(untemplated(task_vars["hostvars"], name), [STATUS_FACTS]).get("node") for name in names
         }
-        facts = {name: mapping(mapping(node).get("kubernetes")) for name, node in nodes.items()}
+        facts = {name: kubernetes_of(node) for name, node in nodes.items()}
         versions = (host.get("kubelet_version") for host in facts.values())
         control_planes = {name: facts[name] for name in options["control_planes"]}
         return {

@@ -37,6 +37,7 @@ from typing import Any
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.node_result import kubernetes_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import known_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.probe_image import probe_image
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.causes import ADVISORY, FULL, NONE
@@ -71,7 +72,7 @@ CILIUM_SETTLE_SECONDS = 600
 def running_version(control_planes: Sequence[str], hostvars: Mapping[str, Any]) -> str:
     """During an upgrade this is its target, so that no next step suggests a downgrade."""
     nodes = (result_of(untemplated(hostvars, name), LATEST_FACTS).get("node") or {} for name in control_planes)
-    versions = ((node.get("kubernetes") or {}).get("kubelet_version") for node in nodes)
+    versions = (kubernetes_of(node).get("kubelet_version") for node in nodes)
     return str(max(filter(None, map(known_version, versions)), default=""))
 
 

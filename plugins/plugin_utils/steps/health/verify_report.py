@@ -58,6 +58,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.host_rules 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.node_address import check_address, lost_addresses
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import SetVariable, read_step
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.node_result import kubernetes_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.report_rows import COLUMNS, Row, names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished import find_unfinished, warning_rows
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import causes
@@ -237,7 +238,7 @@ def check_addresses(
     """A node that has lost its address is broken. One whose address has changed only in the inventory still works."""
     rows = []
     for name in nodes:
-        if ((results.get(name) or {}).get("kubernetes") or {}).get("node_ip"):
+        if kubernetes_of(results.get(name)).get("node_ip"):
             node = parse_node_info(name, results[name])
             status = "fail" if lost_addresses(node) else "warn"
             found = check_address(name, [address_of(name, task_vars["hostvars"][name])], node)

@@ -31,6 +31,8 @@ from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import parse_node_info
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import ClusterLayout
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.cluster_result import cluster_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.etcd_result import etcd_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.quorum import Cluster, Member
 from ansible_collections.quorum.kubeadm.plugins.module_utils.move.facts import MoveFacts, MoveRequest, MoveStatus
@@ -57,11 +59,11 @@ def read_facts(options: Mapping[str, Any], task_vars: Mapping[str, Any]) -> Move
     hostvars, names = task_vars["hostvars"], task_vars["ansible_play_hosts_all"]
     results = {str(name): result_of(untemplated(hostvars, name), [PREFLIGHT_FACTS]) for name in names}
     own = untemplated(hostvars, options["node"]) if options["node"] in results else {}
-    status, etcd = plain(result_of(own, [MOVE_STATUS]).get("status")), plain(result_of(own, [MOVE_ETCD]).get("etcd"))
-    cluster, site = options["api"].get("cluster"), options["preflight"]
+    status, etcd = plain(result_of(own, [MOVE_STATUS]).get("status")), etcd_of(plain(result_of(own, [MOVE_ETCD])))
+    cluster, site = cluster_of(options["api"]), options["preflight"]
     nodes = {
         node["name"]: [one["address"] for one in node["addresses"] if one["type"] == "InternalIP"]
-        for node in (cluster or {}).get("nodes") or []
+        for node in cluster.get("nodes") or []
     }
     return MoveFacts(
         layout=ClusterLayout(**{one.name: options["cluster"][one.name] for one in fields(ClusterLayout)}),

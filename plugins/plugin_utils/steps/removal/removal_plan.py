@@ -68,6 +68,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts impor
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.inputs import GROUP_NAMES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.layout import address_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import removal_scope
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.cluster_result import cluster_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.input_types import as_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import (
     CONTROL_PLANE,
@@ -75,6 +76,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_role
     key_of,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Playbook, Rerun
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.node_result import kubernetes_of
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import (
     latest_change,
@@ -134,7 +136,7 @@ def inputs_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Remova
         else:
             (unreachable if is_unreachable else unreadable)[name] = problem
     addresses = {name: address_of(name, hostvars[name]) for name in scope}
-    cluster = plain(options["cluster"].get("cluster") or {})
+    cluster = cluster_of(plain(options["cluster"]))
     planes = {name: addresses[name] for name in groups[CONTROL_PLANE] if name in addresses}
     vip_port = endpoint_of(options["vip_url"])[1]
     api = ApiAddresses(planes, options["api_port"], options["vip"], vip_port).seen_by_client(cluster)
@@ -178,7 +180,7 @@ class Step(OperationStep):
         plan = plan_removal(inputs)
         text = plan_text(plan.steps, plan.request.machines, plan.tolerance, table_width(self._display))
         result = self.present(OperationPlan(plan.findings, [text], values=plan.as_dict()), task_vars)
-        change = latest_change((node.get("kubernetes") or {}).get("endpoint_change") for node in inputs.hosts.values())
+        change = latest_change(kubernetes_of(node).get("endpoint_change") for node in inputs.hosts.values())
         result["second_endpoint"] = second_endpoint(change, inputs.vip, endpoint_of(options["vip_url"])[1])
         if not plan.is_fatal:
             schedule = RemovalSchedule(plan, inputs, options["monitors"], self._task.check_mode).as_dict()

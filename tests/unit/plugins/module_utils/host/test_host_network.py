@@ -157,8 +157,9 @@ def test_network_of_a_host(tmp_path: Path) -> None:
     host.write("/proc/net/route", "Iface\n")
     host.write("/proc/net/ipv6_route", ROUTE6)
     found = subject.read_network(host)
-    assert found["default_route"]["address"] == "2001:db8::2"
-    assert found["ipv6_route"] == {**found["default_route"], "advertised": ""}
+    route = found["default_route"] or {}
+    assert route["address"] == "2001:db8::2"
+    assert found["ipv6_route"] == {**route, "advertised": ""}
 
 
 @pytest.mark.parametrize(

@@ -128,7 +128,7 @@ def service_of(root: Path, **edited: str) -> dict[str, Any]:
     for path, text in files.items():
         (root / path[1:]).parent.mkdir(parents=True, exist_ok=True)
         (root / path[1:]).write_text(text)
-    return read_kubelet_service(Host(str(root)))
+    return dict(read_kubelet_service(Host(str(root))))
 
 
 def test_comments_and_quotes_are_not_edits(tmp_path: Path) -> None:

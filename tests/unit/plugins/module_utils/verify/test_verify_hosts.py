@@ -275,7 +275,7 @@ def test_what_is_read_on_a_host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
     run_container(host, 11, "kube-scheduler", pod="kube-scheduler-0", namespace="shop", uid=API_UID)
     units = {"containerd": {"active": "active", "enabled": "enabled", "main_pid": 7}}
     units["kubelet"] = {"active": "active", "enabled": "enabled", "main_pid": 0}
-    facts = health_probes.read_health(host, {**HEALTHY, "units": units})
+    facts = health_probes.read_health(host, HEALTHY | {"units": units})
     assert facts["errors"] == {
         "containerd": "does not respond: timed out after 10 s",
         "kube-controller-manager": "responds with 500 at https://127.0.0.1:10257/healthz",
