@@ -218,10 +218,8 @@ def test_forwarding_errors_name_the_upstream_server(error: str, upstreams: list[
 
 
 def daemon_sets(*agents: str) -> Objects:
-    return {
-        f"/apis/apps/v1/namespaces/{AGENTS[agent][0]}/daemonsets/{agent}": {"status": {"numberReady": 2}}
-        for agent in agents
-    }
+    running = {"spec": {"template": {"spec": {"containers": [{"image": "agent"}]}}}, "status": {"numberReady": 2}}
+    return {f"/apis/apps/v1/namespaces/{AGENTS[agent][0]}/daemonsets/{agent}": running for agent in agents}
 
 
 DNS_SERVICE = {subject.DNS_SERVICE: {"metadata": {"name": "kube-dns"}}}
