@@ -12,11 +12,12 @@ from typing import NoReturn
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.polling import Clock
-from ansible_collections.quorum.kubeadm.plugins.module_utils.defrag.api_servers import CONTROL_PLANE, ApiServers
+from ansible_collections.quorum.kubeadm.plugins.module_utils.defrag.api_servers import ApiServers
 from ansible_collections.quorum.kubeadm.plugins.module_utils.defrag.run import NOTHING, defragment_if_worthwhile
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import SendError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.workloads import CONTROL_PLANE_LABEL
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.host_program import build_program
 from tests.unit.doubles.api import ENDPOINT, FakeApi, reply
 from tests.unit.plugins.module_utils.etcd.test_etcd_maintenance_plan import Etcd
@@ -46,7 +47,7 @@ class ScriptedLease:
 def cluster() -> FakeApi:
     api = FakeApi().on("GET /readyz", reply(200))
     for number in (1, 2, 3):
-        metadata = {"name": f"cp{number}", "labels": {CONTROL_PLANE: ""}}
+        metadata = {"name": f"cp{number}", "labels": {CONTROL_PLANE_LABEL: ""}}
         status = {"addresses": [{"type": "InternalIP", "address": f"192.0.2.{number}"}]}
         api.add("/api/v1/nodes", {"metadata": metadata, "status": status})
     return api
