@@ -31,7 +31,7 @@ IPVS_STATE = "ls /sys/class/net; cat /proc/net/ip_vs; ipset list -name; iptables
 IPVS_TRACES = ("kube-ipvs0", "TCP  ", "KUBE-CLUSTER-IP")
 # The Service may lose requests while kube-proxy replaces its rules, but must then recover by itself.
 INTERRUPTION_SECONDS = 30.0
-EMULATED = "kube_timeout_factor=5 verify_timeout=900"
+EMULATED = "kube_timeout_factor=5 verify_timeout=900 ansible_timeout=120"
 
 
 class VmCampaign(CloudCampaign):
