@@ -4,7 +4,7 @@
 
 # Prints the completions of the word $3. $1 is the command before it, and $2 is the previous word.
 _quorum_kubeadm_words() {
-    # shellcheck disable=SC2154 # see above
+    # shellcheck disable=SC2154 # unassigned - activate sets the root
     COMMAND=$1 PREVIOUS=$2 WORD=$3 awk '
         function offer(word) { if (substr(word, 1, length(ENVIRON["WORD"])) == ENVIRON["WORD"]) print word }
         /^#/ { next }
@@ -34,7 +34,7 @@ _quorum_kubeadm_bash() {
     return 0
 }
 
-# shellcheck disable=SC2154 # zsh sets words, CURRENT and PREFIX
+# shellcheck disable=SC2154 # unassigned - zsh sets words, CURRENT and PREFIX
 _quorum_kubeadm_zsh() {
     local completion result=1
     for completion in $(_quorum_kubeadm_words "${LBUFFER%"$PREFIX"}" "${words[CURRENT - 1]}" "$PREFIX"); do

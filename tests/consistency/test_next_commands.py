@@ -65,7 +65,10 @@ def test_a_command_in_a_message_has_its_inventory(path: Path) -> None:
 
 @rule(FILES)
 def test_a_command_without_options_names_an_existing_playbook(path: Path) -> None:
-    assert set(PLAYBOOK.findall(path.read_text())) - {"NAME"} <= set(specs.public_playbooks())
+    text = path.read_text()
+    # A recipe may show the playbook that it tells the reader to write.
+    written_by_reader = re.findall(r"\*\*, `playbooks/(\w+)\.yml`", text)
+    assert set(PLAYBOOK.findall(text)) - {"NAME", *written_by_reader} <= set(specs.public_playbooks())
 
 
 def unknown_names(annotation: str) -> set[str]:

@@ -22,7 +22,7 @@ TEXTS = [*FILES, *(ROOT / "docs").rglob("*.md"), ROOT / "README.md", *(ROOT / "i
 
 def module_options(module: str) -> dict[str, Any]:
     if module in STEPS:
-        return dict(import_module(f"{step_action.PACKAGE}.{module}").SPEC)
+        return dict(import_module(step_action.step_modules()[module]).SPEC)
     text = constants(ROOT / "plugins" / "modules" / f"{module}.py")["DOCUMENTATION"]
     return dict(yaml.safe_load(text)["options"])
 
