@@ -91,7 +91,7 @@ def test_another_release_or_architecture_is_refused() -> None:
     check_bundle(parsed(), "/srv", "1.36.3", "x86_64")
     with pytest.raises(InputError, match=r"another Kubernetes release.*1\.36\.3 instead of 1\.36\.30"):
         check_bundle(parsed(), "/srv", "1.36.30", "x86_64")
-    with pytest.raises(InputError, match=r"another architecture.*amd64, but the host is aarch64.*arm64"):
+    with pytest.raises(InputError, match=r"another architecture.*amd64, but the host is aarch64.*kube_bundle_file"):
         check_bundle(parsed(), "/srv", "1.36.3", "aarch64")
 
 
