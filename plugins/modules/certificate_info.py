@@ -6,8 +6,6 @@
 
 from __future__ import annotations
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import ROLES
-
 DOCUMENTATION = r"""
 module: certificate_info
 short_description: Read all certificates on a host, both from its files and from its ports
@@ -120,6 +118,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ansible_collections.quorum.kubeadm.plugins.module_utils import fast_imports  # noqa: F401 - side effect  # pylint: disable=unused-import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import API_PORT
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.read import read_host_certificates
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import ROLES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 
 SPEC = {

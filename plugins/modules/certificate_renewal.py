@@ -6,8 +6,6 @@
 
 from __future__ import annotations
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import CONTROL_PLANE, ETCD, WORKER
-
 DOCUMENTATION = r"""
 module: certificate_renewal
 short_description: (Internal) Renew a host's certificates, restart what uses them, and check that they are served
@@ -138,6 +136,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.host_r
     wanted_api_names,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.host_renewal_run import RenewalRunner
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import CONTROL_PLANE, ETCD, WORKER
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.lock import operation
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost

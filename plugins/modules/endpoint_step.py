@@ -6,8 +6,6 @@
 
 from __future__ import annotations
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import CONTROL_PLANE
-
 DOCUMENTATION = r"""
 module: endpoint_step
 short_description: (Internal) Run one step of an endpoint change on a host
@@ -86,6 +84,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.host import RenewalHost, RenewalSettings
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.machine_roles import CONTROL_PLANE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.edits import changed_names, has_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.host import EndpointHost, served_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
