@@ -13,7 +13,7 @@ import pytest
 from tests.consistency.recipe import add_example
 from tests.consistency.repo import ROOT
 
-GENERATED = ["docs/playbooks.md", "docs/unfinished.md", "playbooks/README.md"]
+GENERATED = ["docs/playbooks.md", "docs/unfinished.md", "playbooks/README.md", "requirements/completion-words"]
 # The unit tests that apply to every public playbook.
 EVERY_PLAYBOOK = (
     "tests/unit/plugins/action/test_playbook_selection.py",
