@@ -183,7 +183,7 @@ def test_a_dead_member_is_replaced_by_its_id_and_without_a_quorum_nothing_moves(
     cluster.members["cp2"].kill()
     for args in ({"state": "absent", "name": "cp4"}, {"state": "orphans_removed"}):
         refused = eventually(lambda: cluster.member(**args, **FAST, timeout=1), lambda seen: seen.get("failed", False))  # noqa: B023 - called in this turn of the loop
-        assert "restore" in str(refused["error"]), refused
+        assert "start the failed members first" in str(refused["error"]), refused
 
 
 def test_a_learner_that_does_not_come_up_is_removed_and_the_voters_are_not_touched(make: Make) -> None:
