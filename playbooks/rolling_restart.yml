@@ -36,16 +36,20 @@
   vars:
     start_playbook: rolling_restart
 
-- name: Plan | Check every host
-  hosts: "{{ ['kube_control_plane', 'kube_node', 'kube_lb'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
-  gather_facts: false
+- name: Plan
+  ansible.builtin.import_playbook: phases/plan_nodes.yml
   vars:
     roll_operation: restart
-  tasks:
-    - name: Plan | Plan the run
-      ansible.builtin.import_tasks: tasks/roll/plan.yml
 
-    # An upgrade cannot run these two checks, because the new kubeadm and kubelet are not installed yet.
+# An upgrade cannot run these two checks, because the new kubeadm and kubelet are not installed yet.
+- name: Plan | Check that kubeadm and the kubelets accept the settings
+  hosts: "{{ ['kube_control_plane', 'kube_node'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
+  gather_facts: false
+  any_errors_fatal: true
+  tasks:
+    - name: Plan | Load the control plane settings
+      ansible.builtin.import_tasks: tasks/roll/settings.yml
+
     - name: Plan | Check that kubeadm accepts the configuration
       quorum.kubeadm.static_pods:
         config: "{{ __kube_control_plane_init_documents }}"
@@ -55,16 +59,14 @@
       check_mode: true
       changed_when: false # a dry run
       when: inventory_hostname in __plan.plan.control_planes
-      any_errors_fatal: true
 
     - name: Plan | Check that the kubelets accept their settings
       ansible.builtin.import_tasks: tasks/kubelet/drop_ins.yml
       check_mode: true
       when: inventory_hostname in __plan.plan.todo
-      any_errors_fatal: true
 
-    - name: Plan | Start the record, and group the nodes
-      ansible.builtin.import_tasks: tasks/roll/start.yml
+- name: Record
+  ansible.builtin.import_playbook: phases/record_nodes.yml
 
 - name: Nodes | Restart the nodes one at a time
   ansible.builtin.import_playbook: phases/roll_nodes.yml

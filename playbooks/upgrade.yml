@@ -38,18 +38,14 @@
     version_required_by: upgrade
     version_required_on: "{{ ['kube_control_plane', 'kube_node', 'kube_lb'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
 
-- name: Plan | Check every host
-  hosts: "{{ ['kube_control_plane', 'kube_node', 'kube_lb'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
-  gather_facts: false
+- name: Plan
+  ansible.builtin.import_playbook: phases/plan_nodes.yml
   vars:
     roll_operation: upgrade
     roll_any_addon: "{{ lookup('quorum.kubeadm.option', 'upgrade_allow_unsupported_addons') }}"
-  tasks:
-    - name: Plan | Plan the run
-      ansible.builtin.import_tasks: tasks/roll/plan.yml
 
-    - name: Plan | Start the record, and group the nodes
-      ansible.builtin.import_tasks: tasks/roll/start.yml
+- name: Record
+  ansible.builtin.import_playbook: phases/record_nodes.yml
 
 # One control plane at a time, because importing images is heavy on disk and CPU.
 - name: Software | Copy the release to the control planes

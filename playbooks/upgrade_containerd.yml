@@ -34,17 +34,13 @@
   vars:
     start_playbook: upgrade_containerd
 
-- name: Plan | Check every host
-  hosts: "{{ ['kube_control_plane', 'kube_node', 'kube_lb'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
-  gather_facts: false
+- name: Plan
+  ansible.builtin.import_playbook: phases/plan_nodes.yml
   vars:
     roll_operation: containerd
-  tasks:
-    - name: Plan | Plan the run
-      ansible.builtin.import_tasks: tasks/roll/plan.yml
 
-    - name: Plan | Start the record, and group the nodes
-      ansible.builtin.import_tasks: tasks/roll/start.yml
+- name: Record
+  ansible.builtin.import_playbook: phases/record_nodes.yml
 
 - name: Software | Copy the release to every outdated node
   hosts: "{{ groups['kube_upgrade_stage'] | default([]) }}"

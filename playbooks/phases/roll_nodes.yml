@@ -1,6 +1,6 @@
 ---
 # Internal: roll.yml with the variables that upgrade, rolling_restart and upgrade_containerd share. Follows the plan from
-# tasks/roll/plan.yml.
+# plan_nodes.yml.
 #   roll_change   the task file that changes a node
 
 - name: Nodes | Change the control planes one at a time, and the workers in batches

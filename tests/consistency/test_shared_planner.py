@@ -33,10 +33,9 @@ def rolling_playbooks() -> list[Path]:
 
 def plan_step(playbook: Path) -> Path:
     text = playbook.read_text()
-    if "tasks/roll/plan.yml" in text:
-        names = re.findall(r"name: (\w+_plan)$", (ROOT / "playbooks/tasks/roll/plan.yml").read_text(), re.MULTILINE)
-    else:
-        names = re.findall(r"plan_step: (\w+)", text)
+    if "phases/plan_nodes.yml" in text:
+        text = (ROOT / "playbooks/phases/plan_nodes.yml").read_text()
+    names = re.findall(r"plan_step: (\w+)", text)
     assert len(names) == 1, f"{where(playbook)} must plan with phases/plan.yml"
     return next((PLUGINS / "plugin_utils/steps").rglob(f"{names[0]}.py"))
 
