@@ -9,7 +9,7 @@ argument_specs:
     position: 1
     guide: nodes.md#add-machines
     changes: >-
-      The new machines, the load balancers and local proxies if a control plane joins, and the API servers if an etcd machine joins.
+      The new machines, the load balancers and local proxies if a control plane node joins, and the API servers if an etcd machine joins.
     check_mode: Print all findings and the plan.
     imports: [site]
     without_run_lock: only validates before it imports site, which takes the lock

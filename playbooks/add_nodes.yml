@@ -1,7 +1,7 @@
 ---
 # Joins machines that are new in the inventory. It runs site on only those machines and the hosts that they affect.
-# Changes: The new machines, the load balancers and local proxies if a control plane joins, and the API servers if an etcd machine
-# joins.
+# Changes: The new machines, the load balancers and local proxies if a control plane node joins, and the API servers if an etcd
+# machine joins.
 #   --check         Print all findings and the plan
 #   -e nodes=w4,w5  Exact inventory names of the new machines, separated by commas (required)
 # It also accepts the options of site.

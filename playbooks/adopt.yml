@@ -290,7 +290,7 @@
         action: upload_all
         config: "{{ __kube_control_plane_init_documents }}"
 
-    - name: Cluster | Copy the kubeconfig to the controller
+    - name: Cluster | Copy the kubeconfig to the Ansible host
       quorum.kubeadm.kubeconfig:
         dest: "{{ kube_kubeconfig }}"
         servers: "{{ __cluster.client_servers }}"
@@ -299,7 +299,7 @@
       no_log: true
 
     # This changes no label or taint. site would otherwise write the record.
-    - name: Cluster | Record which control planes run workloads
+    - name: Cluster | Record which control plane nodes run workloads
       quorum.kubeadm.kube_node:
         kubeconfig: "{{ __kube_api_kubeconfig }}"
         endpoints: "{{ __cluster.api_urls }}"

@@ -11,7 +11,7 @@ argument_specs:
     guide: sources.md#air-gapped-bundle
     changes: Nothing on any host.
     check_mode: List the contents with sizes and checksums, without downloading anything.
-    one_stage: writes one file on the controller
+    one_stage: writes one file on the Ansible host
     without_run_lock: changes no cluster
     examples: ansible-playbook quorum.kubeadm.bundle -e kube_bundle_arch=amd64
     options:

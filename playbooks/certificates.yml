@@ -5,7 +5,7 @@
 #   -e kube_certificates_warn_days=DAYS   Warn about certificates that expire within this many days (30)
 #   -e kube_certificates_fail_days=DAYS   Fail if a certificate expires within this many days (7)
 #   -e output=json                        Report format (table)
-#   -e output_file=FILE                   Also write the JSON document to this file on the controller
+#   -e output_file=FILE                   Also write the JSON document to this file on the Ansible host
 #   -e kube_certificates_metrics_dir=DIR  Write a file for node_exporter's textfile collector to this directory on every host
 # `make docs` generates this comment from certificates.meta.yml.
 

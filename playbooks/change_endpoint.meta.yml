@@ -1,7 +1,7 @@
 ---
 short_description: Move a running cluster to another VIP, port or DNS name, or to local proxies
 description: >-
-  Moves a running cluster to the endpoint in the inventory: from a control plane's own address to a VIP, to another VIP or
+  Moves a running cluster to the endpoint in the inventory: from a control plane node's own address to a VIP, to another VIP or
   port, to a DNS name, or to local proxies and back. The old endpoint keeps working until a second run retires it.
 argument_specs:
   change_endpoint:

@@ -1,6 +1,6 @@
 ---
-# Moves a running cluster to the endpoint in the inventory: from a control plane's own address to a VIP, to another VIP or port,
-# to a DNS name, or to local proxies and back. The old endpoint keeps working until a second run retires it.
+# Moves a running cluster to the endpoint in the inventory: from a control plane node's own address to a VIP, to another VIP or
+# port, to a DNS name, or to local proxies and back. The old endpoint keeps working until a second run retires it.
 # Changes: The API server certificates, the load balancers and proxies, the kubeconfigs, kubeadm-config and cluster-info. The
 # kubelets, kube-proxy and the pod network restart. No node is drained.
 #   --check                            Print all findings and the plan
@@ -254,7 +254,7 @@
         step: admins
         server: "{{ __endpoint.plan.node_server }}"
 
-    - name: Cluster | Update the kubeconfig on the controller
+    - name: Cluster | Update the kubeconfig on the Ansible host
       quorum.kubeadm.kubeconfig:
         dest: "{{ kube_kubeconfig }}"
         servers: "{{ __cluster.client_servers }}"
@@ -291,12 +291,12 @@
       delegate_to: "{{ kube_api_via }}"
       run_once: true
 
-- name: Control planes | Run the eviction guard only without local proxies
+- name: Control plane nodes | Run the eviction guard only without local proxies
   hosts: "{{ groups['kube_endpoint_guard'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Control planes | Install or remove the eviction guard
+    - name: Control plane nodes | Install or remove the eviction guard
       ansible.builtin.include_role:
         name: quorum.kubeadm.kube_control_plane
         tasks_from: eviction_guard

@@ -5,7 +5,7 @@
 #   -e diff_fail=true        Fail if there is a difference, or if something could not be compared
 #   -e diff_ignore=PATTERNS  Shell patterns for differences that do not count, separated by commas
 #   -e output=json           Report format (text)
-#   -e output_file=FILE      Also write the JSON document to this file on the controller
+#   -e output_file=FILE      Also write the JSON document to this file on the Ansible host
 # `make docs` generates this comment from diff.meta.yml.
 
 - name: Start

@@ -28,7 +28,7 @@ argument_specs:
         aliases: [drill_confirm]
       nodes:
         description: >-
-          The target machine. By default, a control plane that is not the etcd leader, the load balancer that holds the
+          The target machine. By default, a control plane node that is not the etcd leader, the load balancer that holds the
           VIP, the node that holds the ingress address, or the first worker.
         metavar: HOST
         aliases: [drill_host]
@@ -49,7 +49,7 @@ argument_specs:
         default: 10
         metavar: N
       drill_directory:
-        description: Directory on the controller for the reports.
+        description: Directory on the Ansible host for the reports.
         type: path
         default_text: C(.drills) next to the inventory
         format: output_directory

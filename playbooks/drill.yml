@@ -10,7 +10,7 @@
 #   -e addon_gates_skip=rook-ceph  Ignore the gates of these add-ons, separated by commas
 #   -e drill_seconds=SECONDS       Duration of the failure, from 10 to 300, or 0 for as long as the drill needs (0)
 #   -e drill_rate=N                Probe requests of each kind per second, from 3 to 10 (10)
-#   -e drill_directory=DIR         Directory on the controller for the reports (.drills next to the inventory)
+#   -e drill_directory=DIR         Directory on the Ansible host for the reports (.drills next to the inventory)
 #   -e kube_drill_allowed=true     Allow drills on this cluster
 # It also accepts the options of verify.
 # `make docs` generates this comment from drill.meta.yml.
@@ -206,14 +206,14 @@
             fail_msg: "{{ __drill_before.problem }}"
             quiet: true
 
-        - name: Drill | Check that it is safe to stop the control plane
+        - name: Drill | Check that it is safe to stop the control plane node
           ansible.builtin.include_role:
             name: quorum.kubeadm.kube_control_plane
             tasks_from: gate
             rolespec_validate: false
           when: inventory_hostname in __cluster.control_planes
 
-        - name: Drill | Point the controller's kubeconfig at another control plane
+        - name: Drill | Point the Ansible host's kubeconfig at another control plane node
           ansible.builtin.import_tasks: tasks/service/release_kubeconfig.yml
           when: inventory_hostname in __cluster.control_planes and __cluster.local_proxy_url is truthy
 

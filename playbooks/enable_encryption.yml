@@ -3,7 +3,7 @@
 # writes, rewrites every Secret, and checks the result in etcd. The API servers restart one at a time, twice.
 # Changes: The API server manifests, the encryption configuration, kubeadm-config, and the Secrets in etcd.
 #   --check                 Print the state of each API server and the steps
-#   -e allow_downtime=true  Accept API downtime on a cluster with one control plane, or two with stacked etcd
+#   -e allow_downtime=true  Accept API downtime on a cluster with one control plane node, or two with stacked etcd
 # It also accepts the options of verify. First set kube_control_plane_encryption_at_rest to true in the inventory. If the run is
 # interrupted, run the same command again to resume. Encryption cannot be disabled again.
 # `make docs` generates this comment from enable_encryption.meta.yml.
@@ -62,7 +62,7 @@
       delegate_to: "{{ kube_api_via }}"
       run_once: true
 
-    - name: Check | Group the control planes by the plan
+    - name: Check | Group the control plane nodes by the plan
       ansible.builtin.import_tasks: tasks/schedule.yml
       vars:
         schedule_members: "{{ __enable.members }}"
@@ -76,7 +76,7 @@
     __encryption_step: decrypting
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Decrypt | Give the key to one control plane
+    - name: Decrypt | Give the key to one control plane node
       ansible.builtin.include_tasks: tasks/encryption/node.yml
 
 - name: Encrypt | Check that every API server can decrypt
@@ -96,7 +96,7 @@
           hosts: "{{ __cluster.control_planes }}"
       run_once: true
 
-    - name: Encrypt | Store the settings for control planes that join later
+    - name: Encrypt | Store the settings for control plane nodes that join later
       quorum.kubeadm.encryption_enable:
         state: stored
       run_once: true
@@ -110,7 +110,7 @@
     __encryption_step: encrypting
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Encrypt | Switch one control plane
+    - name: Encrypt | Switch one control plane node
       ansible.builtin.include_tasks: tasks/encryption/node.yml
 
 - name: Rewrite | Encrypt the stored Secrets

@@ -14,7 +14,7 @@ argument_specs:
       With O(init_add), it adds lines to hosts.yml instead.
     check_mode: Print the proposal, and write nothing.
     notes: A single machine needs a comma after it, or Ansible takes it for the name of a file.
-    one_stage: writes only files on the controller
+    one_stage: writes only files on the Ansible host
     without_run_lock: changes no machine
     examples: ansible-playbook quorum.kubeadm.init -i 192.0.2.21,192.0.2.22,192.0.2.23 -u ubuntu
     options:
@@ -29,7 +29,7 @@ argument_specs:
         default_text: one that all machines share
         metavar: CIDR
       init_control_planes:
-        description: The machines that become control planes, separated by commas.
+        description: The machines that become control plane nodes, separated by commas.
         type: str
         default_text: three, chosen by group, hostname and size
         metavar: HOST

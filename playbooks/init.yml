@@ -6,7 +6,7 @@
 #   --check                      Print the proposal, and write nothing
 #   -e init_dir=PATH             The inventory directory to write (cluster)
 #   -e init_network=CIDR         The network of the nodes' addresses (one that all machines share)
-#   -e init_control_planes=HOST  The machines that become control planes, separated by commas (three, chosen by group, hostname and size)
+#   -e init_control_planes=HOST  The machines that become control plane nodes, separated by commas (three, chosen by group, hostname and size)
 #   -e init_add=HOST             Add these machines to the inventory in -i, instead of writing a new one
 #   -e kube_vip=ADDRESS          An unused address in the machines' subnet, for the API (only local proxies)
 # A single machine needs a comma after it, or Ansible takes it for the name of a file.

@@ -9,7 +9,7 @@ argument_specs:
     topic: User access
     position: 1
     guide: teams.md#give-a-user-access
-    changes: One ServiceAccount and one role binding per credential, and the kubeconfig on the controller.
+    changes: One ServiceAccount and one role binding per credential, and the kubeconfig on the Ansible host.
     check_mode: Print what would be issued or revoked.
     notes: Every run issues a new credential. It takes no run lock, so access can be revoked during an upgrade.
     one_stage: one action, which checks the role and the file before it creates anything
@@ -41,7 +41,7 @@ argument_specs:
         default: 8h
         metavar: 8h
       kubeconfig_file:
-        description: The kubeconfig to write on the controller.
+        description: The kubeconfig to write on the Ansible host.
         type: path
         default_text: C(.kube/USER.kubeconfig) next to the inventory
         metavar: FILE

@@ -1,14 +1,14 @@
 ---
 # Writes a kubeconfig with a short-lived token for a named user and role, in the whole cluster or in one namespace. Also lists the
 # credentials that it has issued, and revokes them.
-# Changes: One ServiceAccount and one role binding per credential, and the kubeconfig on the controller.
+# Changes: One ServiceAccount and one role binding per credential, and the kubeconfig on the Ansible host.
 #   --check                       Print what would be issued or revoked
 #   -e kubeconfig_action=list     What to do (issue)
 #   -e kubeconfig_user=alice      The person or pipeline
 #   -e kubeconfig_role=view       A ClusterRole such as view, edit, admin or cluster-admin, or a Role in the namespace
 #   -e kubeconfig_namespace=NAME  Grant the role only in this namespace (the whole cluster)
 #   -e kubeconfig_duration=8h     The lifetime of a new credential, from 10m to 90d (8h)
-#   -e kubeconfig_file=FILE       The kubeconfig to write on the controller (.kube/USER.kubeconfig next to the inventory)
+#   -e kubeconfig_file=FILE       The kubeconfig to write on the Ansible host (.kube/USER.kubeconfig next to the inventory)
 #   -e kubeconfig_merge=true      Add a context to a file that has other entries, and keep its current context
 # Every run issues a new credential. It takes no run lock, so access can be revoked during an upgrade.
 # `make docs` generates this comment from kubeconfig.meta.yml.

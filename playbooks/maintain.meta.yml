@@ -27,7 +27,7 @@ argument_specs:
         description: Stop after this machine. The same command without it continues with the others.
       roll_batch: {}
       allow_downtime:
-        description: Accept API downtime with one control plane, one load balancer, or fewer than three etcd members.
+        description: Accept API downtime with one control plane node, one load balancer, or fewer than three etcd members.
       maintain_resume:
         description: Skip the machines on which an interrupted run has finished the same task files.
         type: bool

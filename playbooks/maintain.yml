@@ -7,7 +7,7 @@
 #   -e nodes=w1,w2                      Process only these machines, separated by commas (all)
 #   -e roll_until=HOST                  Stop after this machine
 #   -e roll_batch=N                     Number or percentage of workers to take out of service at a time (1)
-#   -e allow_downtime=true              Accept API downtime with one control plane, one load balancer, or fewer than three etcd members
+#   -e allow_downtime=true              Accept API downtime with one control plane node, one load balancer, or fewer than three etcd members
 #   -e maintain_resume=false            Also run the tasks on the machines that an interrupted run has already finished
 #   -e maintain_timeout=SECONDS         How long a machine may take to become healthy after the tasks (600)
 #   -e maintain_stable_seconds=SECONDS  How long a machine must stay healthy before it returns to service (15)

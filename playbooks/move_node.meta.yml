@@ -1,7 +1,7 @@
 ---
 short_description: Change a node's address in place
 description: >-
-  Moves a worker or a control plane to the address that the inventory has for it. The node keeps its name, its local data
+  Moves a worker or a control plane node to the address that the inventory has for it. The node keeps its name, its local data
   and its etcd member.
 argument_specs:
   move_node:

@@ -1,11 +1,11 @@
 ---
-# Moves a worker or a control plane to the address that the inventory has for it. The node keeps its name, its local data and its
-# etcd member.
+# Moves a worker or a control plane node to the address that the inventory has for it. The node keeps its name, its local data and
+# its etcd member.
 # Changes: The node's kubelet, certificates, static pods, etcd peer URL and host-network pods, and the load balancers. It then
 # runs site without the add-ons.
 #   --check                        Print all findings and the plan
 #   -e nodes=w1                    The node to move (required)
-#   -e allow_downtime=true         Accept API downtime on a cluster with one control plane, or two with stacked etcd
+#   -e allow_downtime=true         Accept API downtime on a cluster with one control plane node, or two with stacked etcd
 #   -e drain_policy=POLICY         What to do when a PodDisruptionBudget blocks an eviction: fail, wait or force (fail)
 #   -e drain_seconds=SECONDS       Timeout for draining one node (300)
 #   -e drain_wait_seconds=SECONDS  Drain timeout with drain_policy=wait, and for Rook and Longhorn pods (3600)
@@ -135,7 +135,7 @@
         proxies_stopping: ["{{ __moved_node }}"]
       when: __cluster.local_proxies is truthy and __move.plan.takes_down
 
-    - name: Plan | Check the control plane
+    - name: Plan | Check the control plane node
       when: inventory_hostname == __moved_node and __move.plan.restarts
       any_errors_fatal: true
       block:
@@ -150,7 +150,7 @@
           changed_when: false # a dry run
 
         # An interrupted run may have drained this API server in HAProxy, which is undone before the next check.
-        - name: Plan | Check that it is safe to stop the control plane
+        - name: Plan | Check that it is safe to stop the control plane node
           ansible.builtin.include_tasks: tasks/service/check.yml
           vars:
             service_stops: [api_server]
@@ -313,12 +313,12 @@
           {{ inventory_hostname }} now uses {{ __move.plan.new | join(', ') }}.
           {{ 'Next: Remove ' ~ __move.plan.old | join(', ') ~ ' from the machine' if __move.plan.has_old else '' }}
 
-- name: Proxies | Report the nodes that keep the previous control planes
+- name: Proxies | Report the nodes that keep the previous control plane nodes
   hosts: "{{ [] if ansible_check_mode else groups['kube_move_proxies'] | default([]) }}"
   gather_facts: false
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Proxies | Update the kubeconfig on the controller
+    - name: Proxies | Update the kubeconfig on the Ansible host
       ansible.builtin.import_tasks: tasks/cluster/update_contexts.yml
 
     - name: Proxies | Report them

@@ -37,7 +37,7 @@ argument_specs:
       roll_batch:
         aliases: [reboot_batch]
       allow_downtime:
-        description: Accept API downtime with one control plane, one load balancer, or fewer than three etcd members.
+        description: Accept API downtime with one control plane node, one load balancer, or fewer than three etcd members.
         aliases: [reboot_allow_downtime]
       reboot_resume:
         description: Skip the machines that an interrupted run has rebooted.

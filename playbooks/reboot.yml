@@ -8,7 +8,7 @@
 #   -e reboot_upgrade_packages=true   Upgrade the OS packages after the drain
 #   -e roll_until=HOST                Stop after this machine
 #   -e roll_batch=N                   Number or percentage of workers to take out of service at a time (1)
-#   -e allow_downtime=true            Accept API downtime with one control plane, one load balancer, or fewer than three etcd members
+#   -e allow_downtime=true            Accept API downtime with one control plane node, one load balancer, or fewer than three etcd members
 #   -e reboot_resume=false            Also reboot the machines that an interrupted run has already rebooted
 #   -e reboot_timeout=SECONDS         How long a machine may take to reboot and become healthy (1200)
 #   -e reboot_stable_seconds=SECONDS  How long a machine must stay healthy before it returns to service (15)

@@ -1,8 +1,8 @@
 ---
 short_description: Make the settings in etcd match the hosts
 description: >-
-  Runs the last step of every restore again. It stores the settings that a control plane runs, so that a machine that
-  joins gets the same ones. It works while machines are down, and restarts no control plane.
+  Runs the last step of every restore again. It stores the settings that a control plane node is running with, so that a machine that
+  joins gets the same ones. It works while machines are down, and restarts no control plane node.
 argument_specs:
   reconcile:
     short_description: Options of the reconcile playbook
@@ -16,6 +16,6 @@ argument_specs:
     examples: ansible-playbook quorum.kubeadm.reconcile -i cluster
     options:
       nodes:
-        description: The control plane whose settings are stored.
+        description: The control plane node whose settings are stored.
         default_text: the first one with the newest version
         metavar: cp1

@@ -13,7 +13,7 @@ argument_specs:
     changes: Without the confirmation, it only starts static pods that an interrupted restart has stopped. With it, etcd and the control plane on one machine.
     check_mode: Same as a run without the confirmation.
     notes: >-
-      If the run is interrupted, run the same command again to resume. Afterwards, join the other control planes again.
+      If the run is interrupted, run the same command again to resume. Afterwards, join the other control plane nodes again.
     examples: ansible-playbook quorum.kubeadm.recover_quorum -i cluster
     option_sets: [restore]
     options:

@@ -10,7 +10,7 @@
 #   -e confirm=TEXT                 Confirmation text, printed by a run without this option
 #   -e restore_min_revision=N       Resume above this etcd revision, even if the clock suggests a lower one
 #   -e restore_ignore_keys=KEY,KEY  Restore even though these encryption keys are lost
-# If the run is interrupted, run the same command again to resume. Afterwards, join the other control planes again.
+# If the run is interrupted, run the same command again to resume. Afterwards, join the other control plane nodes again.
 # `make docs` generates this comment from recover_quorum.meta.yml.
 
 - name: Start
@@ -184,24 +184,24 @@
         __is_restored: true
       when: __recover_etcd.etcd.findings | default(true) is truthy # every alarm is a finding
 
-- name: Control planes | Start the remaining components
+- name: Control plane nodes | Start the remaining components
   hosts: "{{ groups['kube_recover_serve'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Control planes | Start the control plane
+    - name: Control plane nodes | Start the control plane
       ansible.builtin.import_role:
         name: quorum.kubeadm.kube_control_plane
         tasks_from: start_static_pods
         rolespec_validate: false
 
-    - name: Control planes | Point the controller's kubeconfig at a running control plane
+    - name: Control plane nodes | Point the Ansible host's kubeconfig at a running control plane node
       ansible.builtin.import_tasks: tasks/cluster/update_contexts.yml
 
-    - name: Control planes | Undo an interrupted run's drain in HAProxy
+    - name: Control plane nodes | Undo an interrupted run's drain in HAProxy
       ansible.builtin.import_tasks: tasks/service/undo_drain.yml
 
-    - name: Control planes | Read the state of the cluster
+    - name: Control plane nodes | Read the state of the cluster
       quorum.kubeadm.cluster_info:
         kubeconfig: "{{ __kube_api_kubeconfig }}"
         endpoints: "{{ __cluster.api_urls }}"
@@ -212,7 +212,7 @@
       delegate_to: "{{ kube_api_via }}"
       run_once: true
 
-    - name: Control planes | Warn about webhooks that can block the restored cluster
+    - name: Control plane nodes | Warn about webhooks that can block the restored cluster
       ansible.builtin.import_tasks: tasks/restore/name_webhooks.yml
 
 - name: External etcd | Prepare the fenced machines to rejoin

@@ -2,7 +2,7 @@
 short_description: Remove machines permanently
 description: >-
   Permanently removes machines of any kind, running or dead. Refuses to break etcd quorum, or to remove the last control
-  plane or the only load balancer.
+  plane node or the only load balancer.
 argument_specs:
   remove_node:
     short_description: Options of the remove_node playbook

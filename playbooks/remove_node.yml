@@ -1,6 +1,6 @@
 ---
-# Permanently removes machines of any kind, running or dead. Refuses to break etcd quorum, or to remove the last control plane or
-# the only load balancer.
+# Permanently removes machines of any kind, running or dead. Refuses to break etcd quorum, or to remove the last control plane
+# node or the only load balancer.
 # Changes: The removed machines, etcd membership and the load balancers.
 #   --check                               Print all findings and the plan
 #   -e nodes=cp2,cp3                      Exact inventory names of the machines, separated by commas (required)
@@ -56,7 +56,7 @@
   vars:
     removal_nodes: "{{ lookup('quorum.kubeadm.option', 'nodes', playbook='remove_node') }}"
 
-- name: Kubeconfig | Follow the control planes
+- name: Kubeconfig | Follow the control plane nodes
   hosts: "{{ [] if ansible_check_mode else (groups['kube_removal_proxy_nodes'] | default([]))[:1] }}"
   gather_facts: false
   roles: [quorum.kubeadm.kube]
@@ -89,7 +89,7 @@
     - name: Monitoring | Expire the silences
       ansible.builtin.import_tasks: tasks/service/silence_end.yml
 
-- name: Proxies | Report the nodes that keep the previous control planes
+- name: Proxies | Report the nodes that keep the previous control plane nodes
   hosts: "{{ [] if ansible_check_mode else groups['kube_removal_proxy_nodes'] | default([]) }}"
   gather_facts: false
   tasks:

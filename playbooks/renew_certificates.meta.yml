@@ -1,7 +1,7 @@
 ---
 short_description: Renew certificates that are due
 description: >-
-  Renews certificates that are due, one control plane at a time, with the same safety checks as an upgrade. Restarts the
+  Renews certificates that are due, one control plane node at a time, with the same safety checks as an upgrade. Restarts the
   components that use them, and checks that the new certificates are served. Works with expired certificates and without
   the API.
 argument_specs:

@@ -1,12 +1,12 @@
 ---
-# Renews certificates that are due, one control plane at a time, with the same safety checks as an upgrade. Restarts the
+# Renews certificates that are due, one control plane node at a time, with the same safety checks as an upgrade. Restarts the
 # components that use them, and checks that the new certificates are served. Works with expired certificates and without the API.
 # Changes: Certificates that are due, and components that still use older ones.
 #   --check                      Print the plan
 #   -e renew_within_days=DAYS    Renew certificates that expire within this many days (90)
 #   -e renew_all=true            Renew all certificates, due or not
 #   -e renew_valid_days=DAYS     Lifetime of the new certificates, or 0 for kube_certificate_valid_days (0)
-#   -e allow_downtime=true       Accept API downtime on a cluster with one control plane, or two with stacked etcd
+#   -e allow_downtime=true       Accept API downtime on a cluster with one control plane node, or two with stacked etcd
 #   -e serving_deny_others=true  Deny kubelet serving certificate requests that do not match the inventory
 # It also accepts the options of verify.
 # `make docs` generates this comment from renew_certificates.meta.yml.
@@ -62,7 +62,7 @@
         proxies_have_facts: false
       when: __cluster.local_proxies is truthy and proxies_stopping is truthy
 
-    - name: Check | Check that it is safe to restart each control plane and etcd member
+    - name: Check | Check that it is safe to restart each control plane node and etcd member
       ansible.builtin.include_tasks: tasks/service/check.yml
       vars:
         service_stops: [api_server, etcd]
@@ -86,7 +86,7 @@
     - name: Files | Renew the files
       ansible.builtin.include_tasks: tasks/renewal/etcd_files.yml
 
-- name: Files | Replace expired certificates on the control planes
+- name: Files | Replace expired certificates on the control plane nodes
   hosts: "{{ groups['kube_renew_files'] | default([]) }}"
   gather_facts: false
   serial: 1
@@ -107,7 +107,7 @@
     - name: Etcd | Renew one machine
       ansible.builtin.include_tasks: tasks/renewal/etcd.yml
 
-- name: Control planes | Renew one at a time, the etcd leader last
+- name: Control plane nodes | Renew one at a time, the etcd leader last
   hosts: "{{ groups['kube_renew_control_plane'] | default([]) }}"
   gather_facts: false
   serial: 1
@@ -118,10 +118,10 @@
     # The control plane leaves HAProxy during a restart, unless the API is already down.
     renew_drained: "{{ __kube_control_plane_renewal.plan.restarts | length > 0 and not __renewal.plan.api_down }}"
   tasks:
-    - name: Control planes | Renew one control plane
+    - name: Control plane nodes | Renew one control plane node
       ansible.builtin.include_tasks: tasks/renewal/control_plane.yml
 
-- name: Kubelets | Renew expired kubelet certificates on the control planes
+- name: Kubelets | Renew expired kubelet certificates on the control plane nodes
   hosts: "{{ groups['kube_renew_kubelet'] | default([]) }}"
   gather_facts: false
   serial: 1
@@ -147,7 +147,7 @@
     kube_monitor_ca_host: "{{ __responding.host | default('localhost') }}" # Ansible resolves it even in a skipped playbook
     kube_monitor_renew_within_days: "{{ lookup('quorum.kubeadm.option', 'renew_within_days') }}"
   tasks:
-    - name: Monitors | Find a control plane that can sign
+    - name: Monitors | Find a control plane node that can sign
       ansible.builtin.import_tasks: tasks/cluster/responding_host.yml
       vars:
         responding_candidates: "{{ __cluster.control_planes }}"

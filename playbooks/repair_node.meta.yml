@@ -12,7 +12,7 @@ argument_specs:
     changes: >-
       Starts stopped services, restarts a hung containerd, kubelet or kube-proxy, turns forwarding back on, releases
       leaked pod addresses, and writes a broken manifest of the scheduler or controller manager again.
-      It gives a local proxy the control planes that it has missed.
+      If a node's local proxy has missed a change of the control plane nodes, it updates the proxy.
       It deletes a kubelet's damaged checkpoint or serving certificate.
       On a full disk, it deletes rotated container logs and old journal files, if that frees enough space.
     check_mode: Print what was found, and its repair.

@@ -2,9 +2,9 @@
 # Diagnoses the machines as verify does, prints a plan, and repairs one machine at a time. It drains nothing, and works while the
 # API or other machines are down.
 # Changes: Starts stopped services, restarts a hung containerd, kubelet or kube-proxy, turns forwarding back on, releases leaked
-# pod addresses, and writes a broken manifest of the scheduler or controller manager again. It gives a local proxy the control
-# planes that it has missed. It deletes a kubelet's damaged checkpoint or serving certificate. On a full disk, it deletes rotated
-# container logs and old journal files, if that frees enough space.
+# pod addresses, and writes a broken manifest of the scheduler or controller manager again. If a node's local proxy has missed a
+# change of the control plane nodes, it updates the proxy. It deletes a kubelet's damaged checkpoint or serving certificate. On a
+# full disk, it deletes rotated container logs and old journal files, if that frees enough space.
 #   --check                      Print what was found, and its repair
 #   -e nodes=w1,w2               Repair only these machines, separated by commas (all)
 #   -e repair_files=PATHS        Instead, undo manual changes to these files, separated by commas, and restart what reads them

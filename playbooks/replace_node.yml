@@ -143,7 +143,7 @@
   vars:
     removal_nodes: *retired
 
-- name: Kubeconfig | Follow the control planes
+- name: Kubeconfig | Follow the control plane nodes
   hosts: "{{ [] if ansible_check_mode else (groups['kube_removal_proxy_nodes'] | default([]))[:1] }}"
   gather_facts: false
   roles: [quorum.kubeadm.kube]
@@ -169,7 +169,7 @@
     - name: Monitoring | Expire the silences
       ansible.builtin.import_tasks: tasks/service/silence_end.yml
 
-- name: Proxies | Report the nodes that keep the previous control planes
+- name: Proxies | Report the nodes that keep the previous control plane nodes
   hosts: "{{ [] if ansible_check_mode else groups['kube_removal_proxy_nodes'] | default([]) }}"
   gather_facts: false
   tasks:

@@ -1,8 +1,8 @@
 ---
-short_description: Rebuild a cluster that lost all control planes
+short_description: Rebuild a cluster that lost all control plane nodes
 description: >-
-  Rebuilds the control planes on fresh machines from the original CAs and an etcd snapshot. An external etcd cluster is
-  rebuilt too. Workers are not reset; only their kubelets restart. If the control planes still exist, use
+  Rebuilds the control plane nodes on fresh machines from the original CAs and an etcd snapshot. An external etcd cluster is
+  rebuilt too. Workers are not reset; only their kubelets restart. If the control plane nodes still exist, use
   C(restore_etcd).
 argument_specs:
   restore_cluster:
@@ -10,7 +10,7 @@ argument_specs:
     topic: Backup and recovery
     position: 5
     guide: disaster-recovery.md#restore-all-control-planes
-    changes: The fresh control planes and etcd machines, and then everything that C(site) changes.
+    changes: The fresh control plane nodes and etcd machines, and then everything that C(site) changes.
     check_mode: Check the files and the machines, and print the plan.
     notes: >-
       If the run is interrupted, run the same command again to resume.
@@ -19,23 +19,23 @@ argument_specs:
     option_sets: [restore]
     options:
       snapshot:
-        description: Path of the snapshot on the controller.
+        description: Path of the snapshot on the Ansible host.
         type: str
         required: true
         metavar: PATH
       pki_archive:
-        description: Path of a control plane's decrypted PKI archive on the controller.
+        description: Path of a control plane node's decrypted PKI archive on the Ansible host.
         type: str
         required: true
         metavar: PATH
       restore_host:
-        description: The control plane to restore first.
+        description: The control plane node to restore first.
         type: str
         default_text: the first in the inventory
         metavar: HOST
       confirm:
         description: >-
-          Confirmation text, printed by a run without this option. It names all control planes, such as
+          Confirmation text, printed by a run without this option. It names all control plane nodes, such as
           V(lost-cp1,cp2,cp3).
         metavar: TEXT
         aliases: [restore_acknowledge]

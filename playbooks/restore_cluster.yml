@@ -1,11 +1,11 @@
 ---
-# Rebuilds the control planes on fresh machines from the original CAs and an etcd snapshot. An external etcd cluster is rebuilt
-# too. Workers are not reset; only their kubelets restart. If the control planes still exist, use restore_etcd.
-# Changes: The fresh control planes and etcd machines, and then everything that site changes.
+# Rebuilds the control plane nodes on fresh machines from the original CAs and an etcd snapshot. An external etcd cluster is
+# rebuilt too. Workers are not reset; only their kubelets restart. If the control plane nodes still exist, use restore_etcd.
+# Changes: The fresh control plane nodes and etcd machines, and then everything that site changes.
 #   --check                         Check the files and the machines, and print the plan
-#   -e snapshot=PATH                Path of the snapshot on the controller (required)
-#   -e pki_archive=PATH             Path of a control plane's decrypted PKI archive on the controller (required)
-#   -e restore_host=HOST            The control plane to restore first (the first in the inventory)
+#   -e snapshot=PATH                Path of the snapshot on the Ansible host (required)
+#   -e pki_archive=PATH             Path of a control plane node's decrypted PKI archive on the Ansible host (required)
+#   -e restore_host=HOST            The control plane node to restore first (the first in the inventory)
 #   -e confirm=TEXT                 Confirmation text, printed by a run without this option
 #   -e restore_min_revision=N       Resume above this etcd revision, even if the clock suggests a lower one
 #   -e restore_ignore_keys=KEY,KEY  Restore even though these encryption keys are lost
@@ -59,7 +59,7 @@
       register: __restore
       run_once: true
 
-    - name: Plan | Note that the first control plane already runs on the snapshot
+    - name: Plan | Note that the first control plane node already runs on the snapshot
       ansible.builtin.group_by:
         key: kube_restore_resumed
       when: __restore.plan.resumes
@@ -90,7 +90,7 @@
   hosts: "{{ [] if ansible_check_mode else groups['kube_site_init'] | default([]) }}"
   gather_facts: false
   tasks:
-    - name: Plan | Group the first control plane
+    - name: Plan | Group the first control plane node
       ansible.builtin.group_by:
         key: kube_restore_copy
       changed_when: false # changes only the in-memory inventory
@@ -119,7 +119,7 @@
       when: hostvars[__first].__restore.plan.ends_rotation
       ignore_unreachable: true
 
-- name: Restore | Copy the backup to the first control plane and the etcd machines
+- name: Restore | Copy the backup to the first control plane node and the etcd machines
   hosts: "{{ groups['kube_restore_copy'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true

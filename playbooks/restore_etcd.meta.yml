@@ -9,7 +9,7 @@ argument_specs:
     topic: Backup and recovery
     position: 3
     guide: disaster-recovery.md#restore-a-snapshot
-    changes: Nothing without the confirmation. With it, etcd and all control planes at once.
+    changes: Nothing without the confirmation. With it, etcd and all control plane nodes at once.
     check_mode: Same as a run without the confirmation.
     notes: >-
       Before anything is stopped, the snapshot is verified, copied to every member, and restored next to the current
@@ -18,12 +18,12 @@ argument_specs:
     option_sets: [restore, serving]
     options:
       snapshot:
-        description: Path of the snapshot on the controller, a control plane or an etcd host.
+        description: Path of the snapshot on the Ansible host, a control plane node or an etcd host.
         type: str
         required: true
         metavar: PATH
       snapshot_host:
-        description: The host whose file to use if the files at that path differ, or V(localhost) for the controller.
+        description: If several hosts have different files at that path, the host whose file to use. V(localhost) means the Ansible host.
         type: str
         metavar: HOST
       lost_nodes:

@@ -1,10 +1,10 @@
 ---
 # Restores a snapshot on all etcd members, or on those that remain. Everything written after the snapshot is lost. Without the
 # confirmation, it only reports what it found, how old the snapshot is, and what would be lost.
-# Changes: Nothing without the confirmation. With it, etcd and all control planes at once.
+# Changes: Nothing without the confirmation. With it, etcd and all control plane nodes at once.
 #   --check                         Same as a run without the confirmation
-#   -e snapshot=PATH                Path of the snapshot on the controller, a control plane or an etcd host (required)
-#   -e snapshot_host=HOST           The host whose file to use if the files at that path differ, or localhost for the controller
+#   -e snapshot=PATH                Path of the snapshot on the Ansible host, a control plane node or an etcd host (required)
+#   -e snapshot_host=HOST           If several hosts have different files at that path, the host whose file to use
 #   -e lost_nodes=HOST,HOST         Machines that will never return with their data, including workers and load balancers
 #   -e confirm=TEXT                 Confirmation text, printed by a run without this option
 #   -e restore_min_revision=N       Resume above this etcd revision, even if the clock suggests a lower one
@@ -98,7 +98,7 @@
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Snapshot | Copy the snapshot through the controller
+    - name: Snapshot | Copy the snapshot through the Ansible host
       ansible.builtin.include_tasks: tasks/restore/copy_snapshot.yml
 
 - name: Snapshot | Restore the snapshot next to the current data, while the cluster is still running
@@ -229,27 +229,27 @@
       when: __recover_etcd.etcd.findings | default(true) is truthy # every alarm is a finding
       run_once: true
 
-- name: Control planes | Start the remaining components
+- name: Control plane nodes | Start the remaining components
   hosts: "{{ groups['kube_restore_serve'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Control planes | Start the control plane
+    - name: Control plane nodes | Start the control plane
       ansible.builtin.import_role:
         name: quorum.kubeadm.kube_control_plane
         tasks_from: start_static_pods
         rolespec_validate: false
 
-    - name: Control planes | Point the controller's kubeconfig at a running control plane
+    - name: Control plane nodes | Point the Ansible host's kubeconfig at a running control plane node
       ansible.builtin.import_tasks: tasks/cluster/update_contexts.yml
 
-    - name: Control planes | Undo an interrupted run's drain in HAProxy
+    - name: Control plane nodes | Undo an interrupted run's drain in HAProxy
       ansible.builtin.import_tasks: tasks/service/undo_drain.yml
 
-    - name: Control planes | Warn about webhooks that can block the restored cluster
+    - name: Control plane nodes | Warn about webhooks that can block the restored cluster
       ansible.builtin.import_tasks: tasks/restore/name_webhooks.yml
 
-    - name: Control planes | Wait until the kubelets have renewed their Leases
+    - name: Control plane nodes | Wait until the kubelets have renewed their Leases
       quorum.kubeadm.cluster_info:
         kubeconfig: "{{ __kube_api_kubeconfig }}"
         endpoints: "{{ __cluster.api_urls }}"

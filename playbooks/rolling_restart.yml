@@ -9,7 +9,7 @@
 #   -e restart_containerd=true                Restart containerd even if nothing changed
 #   -e roll_until=HOST                        Stop after this node, and leave the rest unchanged
 #   -e roll_batch=N                           Number or percentage of workers to take out of service at a time (1)
-#   -e allow_downtime=true                    Accept API downtime on a cluster with one control plane, or two with stacked etcd
+#   -e allow_downtime=true                    Accept API downtime on a cluster with one control plane node, or two with stacked etcd
 #   -e roll_pools=ingress,general             Inventory groups to process in this order, separated by commas
 #   -e roll_only=ingress                      Change only the machines in these inventory groups, separated by commas (all)
 #   -e roll_batches=MAPPING                   Batch size of each inventory group, as a mapping
@@ -25,7 +25,7 @@
 #   -e daemon_set_seconds=SECONDS             How long a node's DaemonSet pods may take to become Ready again (600)
 #   -e upgrade_worker_stable_seconds=SECONDS  How long a worker must stay healthy before the next one starts (5)
 #   -e upgrade_allow_deprecated_apis=true     Continue even if clients still use APIs that the target version removes
-#   -e upgrade_record_directory=DIR           Directory on the controller for the record of the run (.upgrades next to the inventory)
+#   -e upgrade_record_directory=DIR           Directory on the Ansible host for the record of the run (.upgrades next to the inventory)
 #   -e upgrade_availability_file=FILE         JSON output of an availability prober, to include in the record
 #   -e serving_deny_others=true               Deny kubelet serving certificate requests that do not match the inventory
 # It also accepts the options of verify.

@@ -10,7 +10,7 @@ argument_specs:
     position: 2
     guide: ca-rotation.md
     changes: >-
-      The CAs, certificates and kubeconfigs on every machine, and the CAs in the cluster. Control planes and etcd members
+      The CAs, certificates and kubeconfigs on every machine, and the CAs in the cluster. Control plane nodes and etcd members
       restart one at a time in each stage, and so do the kubelets. No node is drained. A drop or an extension also restarts
       kube-proxy, CoreDNS and the pod network.
     check_mode: Print the plan, and what still depends on the old keys.
@@ -63,7 +63,7 @@ argument_specs:
         default: 30
         metavar: DAYS
       allow_downtime:
-        description: Accept API downtime on a cluster with one control plane, or with fewer than three etcd members.
+        description: Accept API downtime on a cluster with one control plane node, or with fewer than three etcd members.
         aliases: [rotate_allow_downtime]
       roll_batch:
         description: Number or percentage of kubelets that restart at a time, after the first one.

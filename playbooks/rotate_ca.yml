@@ -1,8 +1,8 @@
 ---
 # Replaces the cluster CA, the front-proxy CA, the etcd CA and the service account key without restarting your workloads. The old
 # keys keep working until a second run drops them.
-# Changes: The CAs, certificates and kubeconfigs on every machine, and the CAs in the cluster. Control planes and etcd members
-# restart one at a time in each stage, and so do the kubelets. No node is drained. A drop or an extension also restarts
+# Changes: The CAs, certificates and kubeconfigs on every machine, and the CAs in the cluster. Control plane nodes and etcd
+# members restart one at a time in each stage, and so do the kubelets. No node is drained. A drop or an extension also restarts
 # kube-proxy, CoreDNS and the pod network.
 #   --check                          Print the plan, and what still depends on the old keys
 #   -e rotate=NAMES                  What to rotate, separated by commas, from ca, front-proxy, etcd and service-account (all)
@@ -13,7 +13,7 @@
 #   -e rotate_rollback=true          Return to the old keys
 #   -e rotate_token_secrets=true     Reissue the tokens in service account token Secrets
 #   -e rotate_leak_days=DAYS         After a leak, list the objects that were written in this many days (30)
-#   -e allow_downtime=true           Accept API downtime on a cluster with one control plane, or with fewer than three etcd members
+#   -e allow_downtime=true           Accept API downtime on a cluster with one control plane node, or with fewer than three etcd members
 #   -e roll_batch=N                  Number or percentage of kubelets that restart at a time, after the first one (20%)
 # It also accepts the options of verify. If the run is interrupted, run the same command again to resume.
 # `make docs` generates this comment from rotate_ca.meta.yml.
@@ -65,7 +65,7 @@
       register: __rotation_leak
       run_once: true
 
-    - name: Plan | Group the control planes that take it
+    - name: Plan | Group the control plane nodes that take it
       ansible.builtin.import_tasks: tasks/schedule.yml
       vars:
         schedule_members: "{{ __rotation_leak.members }}"
@@ -90,7 +90,7 @@
         group: "{{ __rotation_leak.plan.group }}"
       throttle: 1
 
-    - name: Leak | Update the kubeconfig on the controller
+    - name: Leak | Update the kubeconfig on the Ansible host
       quorum.kubeadm.kubeconfig:
         dest: "{{ __rotation_leak.plan.kubeconfig }}"
         servers: "{{ __cluster.client_servers }}"
@@ -129,7 +129,7 @@
       ansible.builtin.include_tasks: tasks/service/undo_drain.yml
       when: inventory_hostname in __rotation.plan.undrained
 
-    - name: Plan | Check that it is safe to restart each control plane and etcd member
+    - name: Plan | Check that it is safe to restart each control plane node and etcd member
       ansible.builtin.include_tasks: tasks/service/check.yml
       vars:
         service_stops: [api_server, etcd]
@@ -244,7 +244,7 @@
         step: readmit
       throttle: 1
 
-    - name: Leak | Update the kubeconfig on the controller
+    - name: Leak | Update the kubeconfig on the Ansible host
       quorum.kubeadm.kubeconfig:
         dest: "{{ __rotation.plan.kubeconfig }}"
         servers: "{{ __cluster.client_servers }}"

@@ -9,7 +9,7 @@ argument_specs:
     topic: Certificates and keys
     position: 5
     guide: encryption.md#rotate-the-key
-    changes: The encryption configuration on the control planes, and the encrypted data in etcd.
+    changes: The encryption configuration on the control plane nodes, and the encrypted data in etcd.
     check_mode: Print the key names and the steps.
     notes: >-
       If the run is interrupted, run the same command again to resume. On a cluster with a single key, each run starts a

@@ -1,9 +1,9 @@
 ---
 # Rotates the key that encrypts Secrets at rest: adds a new key, promotes it, rewrites every encrypted object, and drops the old
 # key. The API servers restart one at a time.
-# Changes: The encryption configuration on the control planes, and the encrypted data in etcd.
+# Changes: The encryption configuration on the control plane nodes, and the encrypted data in etcd.
 #   --check                 Print the key names and the steps
-#   -e allow_downtime=true  Accept API downtime on a cluster with one control plane, or two with stacked etcd
+#   -e allow_downtime=true  Accept API downtime on a cluster with one control plane node, or two with stacked etcd
 # It also accepts the options of verify. If the run is interrupted, run the same command again to resume. On a cluster with a
 # single key, each run starts a new rotation.
 # `make docs` generates this comment from rotate_encryption_key.meta.yml.
@@ -13,7 +13,7 @@
   vars:
     start_playbook: rotate_encryption_key
 
-- name: Check | Read the keys of every control plane
+- name: Check | Read the keys of every control plane node
   hosts: "{{ ['kube_control_plane'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
   any_errors_fatal: true
@@ -57,7 +57,7 @@
       delegate_to: "{{ kube_api_via }}"
       run_once: true
 
-    - name: Check | Group the control planes by the plan
+    - name: Check | Group the control plane nodes by the plan
       ansible.builtin.import_tasks: tasks/schedule.yml
       vars:
         schedule_members: "{{ __rotate.members }}"
@@ -73,7 +73,7 @@
     kube_control_plane_keys_source_host: "{{ __rotate.plan.donor }}"
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Add | Add the key on one control plane
+    - name: Add | Add the key on one control plane node
       ansible.builtin.include_tasks: tasks/encryption/node.yml
 
 - name: Promote | Check that every API server can read with the new key
@@ -102,7 +102,7 @@
     kube_control_plane_keys: "{{ __rotate.plan.promoted[inventory_hostname] }}"
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Promote | Promote the key on one control plane
+    - name: Promote | Promote the key on one control plane node
       ansible.builtin.include_tasks: tasks/encryption/node.yml
 
 - name: Rewrite | Encrypt all stored data with the new key
@@ -150,7 +150,7 @@
     kube_control_plane_keys_unused: "{{ __rotate.plan.old }}"
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Drop | Remove the key on one control plane
+    - name: Drop | Remove the key on one control plane node
       ansible.builtin.include_tasks: tasks/encryption/node.yml
 
 - name: Verify
@@ -170,7 +170,7 @@
           - "All stored data is encrypted with {{ __rotate.plan.new }}: {{ __encryption_stored.counts }}, of {{ __encryption_stored.read }} values in etcd."
           - "Objects rewritten: {{ __encryption_rewritten.counts }}"
           - >-
-            Older etcd snapshots still need {{ __rotate.plan.old | join(', ') }}. It is kept on the control planes in
+            Older etcd snapshots still need {{ __rotate.plan.old | join(', ') }}. It is kept on the control plane nodes in
             /etc/kubernetes/encryption/retired-*.yaml. Delete these files when you delete the last such snapshot.
 
 # Deprecated names that still work. `make docs` generates this comment too.

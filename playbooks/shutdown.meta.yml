@@ -1,7 +1,7 @@
 ---
 short_description: Back up the cluster and power it off
 description: >-
-  Takes a verified backup, cordons the nodes, and powers off the workers and monitors, the control planes, etcd and the
+  Takes a verified backup, cordons the nodes, and powers off the workers and monitors, the control plane nodes, etcd and the
   load balancers, in this order. Pods are not evicted.
 argument_specs:
   shutdown:

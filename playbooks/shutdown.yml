@@ -1,5 +1,5 @@
 ---
-# Takes a verified backup, cordons the nodes, and powers off the workers and monitors, the control planes, etcd and the load
+# Takes a verified backup, cordons the nodes, and powers off the workers and monitors, the control plane nodes, etcd and the load
 # balancers, in this order. Pods are not evicted.
 # Changes: Every machine is powered off.
 #   --check                            Print all findings and the plan
@@ -120,12 +120,12 @@
       quorum.kubeadm.run_lock:
         state: released
 
-- name: Control planes | Power off
+- name: Control plane nodes | Power off
   hosts: "{{ groups['kube_shutdown_control_plane'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: Control planes | Power off the machines
+    - name: Control plane nodes | Power off the machines
       ansible.builtin.import_tasks: tasks/power/power_off.yml
 
 - name: Etcd | Power off

@@ -24,7 +24,7 @@
 - name: Set up etcd
   ansible.builtin.import_playbook: phases/site_etcd.yml
 
-- name: Start the first control plane
+- name: Start the first control plane node
   ansible.builtin.import_playbook: phases/site_first_control_plane.yml
 
 - name: Join the other nodes

@@ -75,7 +75,7 @@
     - name: Service | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
-    - name: Service | Point the controller's kubeconfig at a running control plane
+    - name: Service | Point the Ansible host's kubeconfig at a running control plane node
       ansible.builtin.import_tasks: tasks/cluster/update_contexts.yml
 
     - name: Service | Remove the shutdown's cordon

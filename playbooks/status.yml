@@ -3,7 +3,7 @@
 # API or any machine is down, and succeeds whatever it finds.
 # Changes: Nothing.
 #   -e output=json       Report format (table)
-#   -e output_file=FILE  Also write the JSON document to this file on the controller
+#   -e output_file=FILE  Also write the JSON document to this file on the Ansible host
 # `make docs` generates this comment from status.meta.yml.
 
 - name: Start

@@ -9,7 +9,7 @@ argument_specs:
     topic: Build and inspect
     position: 9
     guide: diagnosis.md#collect-a-support-bundle
-    changes: Nothing on the hosts. The archive is written on the controller.
+    changes: Nothing on the hosts. The archive is written on the Ansible host.
     check_mode: Collect everything, but write no archive.
     one_stage: only reads
     without_run_lock: changes no cluster
@@ -38,7 +38,7 @@ argument_specs:
         elements: str
         metavar: NAME,NAME
       support_directory:
-        description: Directory for the archive on the controller.
+        description: Directory for the archive on the Ansible host.
         type: path
         format: output_directory
         default_text: the current directory

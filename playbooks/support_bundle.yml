@@ -1,13 +1,13 @@
 ---
 # Writes one archive with the status, journals, system pod logs, events and configuration of the hosts, without secrets. Works
 # while the API or any machine is down.
-# Changes: Nothing on the hosts. The archive is written on the controller.
+# Changes: Nothing on the hosts. The archive is written on the Ansible host.
 #   --check                          Collect everything, but write no archive
 #   -e support_since=AGE             Start of the time span, as an age such as 30m, 6h or 2d, or a time such as 2026-01-31T12:00:00Z (2h)
 #   -e support_end=AGE               End of the time span, in the same format (now)
 #   -e support_max_mib=MIB           Size limit before compression (50)
 #   -e support_namespaces=NAME,NAME  Also collect the pod logs of these namespaces
-#   -e support_directory=DIR         Directory for the archive on the controller (the current directory)
+#   -e support_directory=DIR         Directory for the archive on the Ansible host (the current directory)
 # It also accepts the options of status.
 # `make docs` generates this comment from support_bundle.meta.yml.
 

@@ -25,7 +25,7 @@ argument_specs:
       nodes:
         description: >-
           Upgrade only these nodes, separated by commas. A name that starts with V(!) is excluded. A worker is refused until
-          every control plane is upgraded or selected.
+          every control plane node is upgraded or selected.
         default_text: all
         metavar: cp1,w1
         source: extra_vars

@@ -8,7 +8,7 @@
 #   -e roll_until=HOST                        Stop after this node, and leave the rest unchanged
 #   -e roll_batch=N                           Number or percentage of workers to take out of service at a time (1)
 #   -e upgrade_stage_batch=N                  Number or percentage of workers that download the new software in parallel (10)
-#   -e allow_downtime=true                    Accept API downtime on a cluster with one control plane, or two with stacked etcd
+#   -e allow_downtime=true                    Accept API downtime on a cluster with one control plane node, or two with stacked etcd
 #   -e upgrade_allow_unsupported_addons=true  Continue even if an installed add-on does not support the target version
 #   -e roll_pools=ingress,general             Inventory groups to process in this order, separated by commas
 #   -e roll_only=ingress                      Change only the machines in these inventory groups, separated by commas (all)
@@ -25,7 +25,7 @@
 #   -e daemon_set_seconds=SECONDS             How long a node's DaemonSet pods may take to become Ready again (600)
 #   -e upgrade_worker_stable_seconds=SECONDS  How long a worker must stay healthy before the next one starts (5)
 #   -e upgrade_allow_deprecated_apis=true     Continue even if clients still use APIs that the target version removes
-#   -e upgrade_record_directory=DIR           Directory on the controller for the record of the run (.upgrades next to the inventory)
+#   -e upgrade_record_directory=DIR           Directory on the Ansible host for the record of the run (.upgrades next to the inventory)
 #   -e upgrade_availability_file=FILE         JSON output of an availability prober, to include in the record
 #   -e serving_deny_others=true               Deny kubelet serving certificate requests that do not match the inventory
 # It also accepts the options of verify.
@@ -48,7 +48,7 @@
   ansible.builtin.import_playbook: phases/record_nodes.yml
 
 # One control plane at a time, because importing images is heavy on disk and CPU.
-- name: Software | Copy the release to the control planes
+- name: Software | Copy the release to the control plane nodes
   hosts: "{{ groups['kube_upgrade_control_plane'] | default([]) }}"
   gather_facts: false
   serial: 1

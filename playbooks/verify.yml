@@ -2,7 +2,7 @@
 # Checks that the cluster matches the inventory and works end to end. Prints a table, and fails if any check fails.
 # Changes: Nothing. Probe pods run briefly in a dedicated namespace.
 #   -e output=json                Report format (table)
-#   -e output_file=FILE           Also write the JSON document to this file on the controller
+#   -e output_file=FILE           Also write the JSON document to this file on the Ansible host
 #   -e verify_probe_pods=false    Start no probe pods, which skips the checks of DNS, pod-to-pod traffic and Services, and the add-ons' smoke tests
 #   -e verify_timeout=SECONDS     How long to wait for the cluster to settle (120)
 #   -e verify_sample=NODES        Number of nodes that get a probe pod (6)

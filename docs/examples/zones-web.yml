@@ -18,7 +18,7 @@ spec:
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: DoNotSchedule
-          # Ignore zones without a schedulable node, such as failed zones and zones with only control planes.
+          # Ignore zones without a schedulable node, such as failed zones and zones with only control plane nodes.
           # Otherwise replacement pods would stay Pending until the zone returns.
           nodeTaintsPolicy: Honor
           # Ignore pods from the previous revision.

@@ -22,7 +22,8 @@ The add-ons have passed their proofs [in the lab](test-status.md#supplied-images
 *Untested* ones have never run on a cluster, and preflight warns about them. It also refuses a Kubernetes version below
 an add-on's range, and warns about one above it.
 
-An add-on's namespace has its name, unless its section gives another. Helm is needed on the controller only.
+An add-on's namespace has the same name as the add-on, unless its section gives another. Helm is needed only on the
+Ansible host.
 A setting has the type of its default. Without one, it is a string unless marked otherwise.
 """
 Notes = Mapping[str, Any]

@@ -131,4 +131,4 @@ opencost:
 chaos-mesh:
   pitfalls:
     - Its daemon is privileged on every node that it runs on. Anyone who can create experiments can disrupt the annotated namespaces.
-    - The dashboard is not installed. To test the loss of a node or a control plane, use a [drill](drills.md).
+    - The dashboard is not installed. To test the loss of a worker or a control plane node, use a [drill](drills.md).

@@ -14,7 +14,7 @@ plugins:
   lookup: Lookups, such as `option`, through which playbooks read their options
   module_utils: Decisions as pure functions, and the code that runs on hosts
   modules: Thin wrappers that parse arguments, build a plan and apply it
-  plugin_utils: Code that runs only on the controller
+  plugin_utils: Code that runs only on the Ansible host
 # The layers, lowest first. A package may import only lower layers, which tests/consistency/test_layers.py checks.
 module_utils:
   - common: Findings, next steps, polling, parsers and other helpers
@@ -78,7 +78,7 @@ plugin_utils:
   playbooks: Playbook specifications, and reading and checking options
   pod_network: Upstream's files for the pod networks
   progress: The output of the `progress` callback
-  restore: Backup files on the controller, and the inputs of the restore plans
+  restore: Backup files on the Ansible host, and the inputs of the restore plans
   run_lock: The process that holds the run lock
   site: The inputs of the plan of `site`
   software: Building bundles, and running Helm and skopeo

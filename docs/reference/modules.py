@@ -11,7 +11,7 @@ INTRO = """\
 # Modules and plugins
 
 Use these in custom playbooks. Anything that this page does not list is internal. Internal plugins from earlier releases
-keep working, but do not build on them. Those that ran only on the controller are deprecated aliases of
+keep working, but do not build on them. Those that ran only on the Ansible host are deprecated aliases of
 `quorum.kubeadm.step`.
 
 ## Modules

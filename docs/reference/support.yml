@@ -18,9 +18,9 @@
 - {text: restored, from: released, row: "`restore_etcd`", version: *released}
 - {text: certificates renewed, from: lifecycle, row: "`renew_certificates`"}
 - {text: certificates renewed, from: renewal}
-- {text: control plane replaced, from: lifecycle, row: "`replace_node`"}
-- {text: control plane replaced, from: losses}
-- {text: control plane replaced, from: released, row: "`replace_node`", version: *released}
+- {text: control plane node replaced, from: lifecycle, row: "`replace_node`"}
+- {text: control plane node replaced, from: losses}
+- {text: control plane node replaced, from: released, row: "`replace_node`", version: *released}
 - {text: external etcd, from: external-etcd}
 - {text: external etcd, from: losses-external}
 - {text: external etcd, from: conformance, row: "3"}
@@ -31,4 +31,4 @@
 - {text: containerd upgraded from 1.7, from: adoption, row: "9", column: Kubernetes}
 - {text: upgraded from 1.32.3, from: adoption, row: "10", column: Kubernetes}
 - {text: upgraded from 1.33.4, from: adoption, row: "11", column: Kubernetes}
-- {text: control plane lost, from: adoption, row: "13", column: Kubernetes}
+- {text: control plane node lost, from: adoption, row: "13", column: Kubernetes}

@@ -50,7 +50,12 @@ LABELS = {
     "kube_cni_flannel_backend": "`kube_cni_flannel_backend` to or from `host-gw`",
 }
 
-MACHINES = {ports.MACHINES: "every machine", ports.MEMBERS: "etcd members"}
+MACHINES = {
+    ports.CONTROLLER: "Ansible host",
+    ports.CONTROL_PLANES: "control plane nodes",
+    ports.MACHINES: "every machine",
+    ports.MEMBERS: "etcd members",
+}
 FEATURES = {
     ports.DIRECT_API: "The API, if `kube_lb` is empty. An external load balancer counts as a client",
     ports.VXLAN: "flannel or Cilium with `vxlan`, the default. Only flannel's port can be set",

@@ -20,7 +20,8 @@ WITHOUT_LOCK = ("bundle", "certificates", "diff", "help", "init", "kubeconfig", 
 INTRO = """\
 # Unfinished operations
 
-An operation that is interrupted or paused leaves a record on its hosts, so any controller can resume it.
+An operation that is interrupted or paused leaves a record on its hosts, so you can resume it from any
+Ansible host.
 `verify` warns about each one. A playbook that would conflict with it stops before its first change, and prints the
 command that resumes it.
 
@@ -41,9 +42,9 @@ RULES = """\
 `replace_node` works during most operations. During those below, it is refused, because the new machine could get the
 old or the new settings. The interrupted playbook then prints these steps:
 
-- **An upgrade with control planes at different versions, a change of the API endpoint, a move, or enabling
+- **An upgrade with control plane nodes at different versions, a change of the API endpoint, a move, or enabling
   encryption.** Run `remove_node`, take the machine out of the inventory, and resume. Then put a fresh one back, and run
-  `add_nodes`. With stacked etcd and two control planes left, the upgrade needs `-e allow_downtime=true`.
+  `add_nodes`. With stacked etcd and two control plane nodes left, the upgrade needs `-e allow_downtime=true`.
 - **A change of the API endpoint, if the only load balancer is lost.** Start a fresh machine with its name and address,
   and resume.
 - **An adoption.** Take the machine out of the inventory, delete its Node, and resume. Then put a fresh one back, and

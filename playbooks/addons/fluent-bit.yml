@@ -34,7 +34,7 @@ settings:
     type: string
     default: /var/log/kubernetes/audit/audit.log
     pattern: /var/log/[A-Za-z0-9_./-]+
-    description: The audit log on the control planes, below /var/log. An adopted cluster may have another path.
+    description: The audit log on the control plane nodes, below /var/log. An adopted cluster may have another path.
   scan_seconds:
     type: integer
     minimum: 1

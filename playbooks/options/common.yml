@@ -17,7 +17,7 @@ options:
     source: command_line
     skips_check: true
   allow_downtime:
-    description: Accept API downtime on a cluster with one control plane, or two with stacked etcd.
+    description: Accept API downtime on a cluster with one control plane node, or two with stacked etcd.
     type: bool
     default: false
     source: extra_vars
@@ -49,7 +49,7 @@ options:
     metavar: json
     source: extra_vars
   output_file:
-    description: Also write the JSON document to this file on the controller.
+    description: Also write the JSON document to this file on the Ansible host.
     type: path
     format: output_file
     metavar: FILE

@@ -14,7 +14,7 @@ options:
     default: false
     skips_check: true
   upgrade_record_directory:
-    description: Directory on the controller for the record of the run.
+    description: Directory on the Ansible host for the record of the run.
     type: path
     default_text: C(.upgrades) next to the inventory
     format: output_directory

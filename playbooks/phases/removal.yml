@@ -8,7 +8,7 @@
   ansible.builtin.import_playbook: layout.yml
 
 # Behind a jump host, a control plane calls the API, and so far it may have been the one that is leaving.
-- name: Start | Call the API from a control plane that stays
+- name: Start | Call the API from a control plane node that stays
   hosts: "{{ groups['kube_removal_' ~ (removal_turn | default('first')) ~ '_through'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
@@ -20,7 +20,7 @@
       when: kube_api_reached_from | default('localhost') in __removal.schedule.names
 
 # This comes first, so that a proxy that knows only the leaving control plane never loses the API.
-- name: Proxies | Send new connections to the control planes that stay
+- name: Proxies | Send new connections to the control plane nodes that stay
   hosts: "{{ groups['kube_removal_' ~ (removal_turn | default('first')) ~ '_proxies'] | default([]) }}"
   gather_facts: false
   # A failure stops the run, but a node that has just gone down does not. any_errors_fatal cannot tell them apart.
@@ -55,7 +55,7 @@
   roles: [quorum.kubeadm.kube]
   tasks:
     # A node whose kubelet is down was not drained.
-    - name: Drain | Point the controller's kubeconfig at another control plane
+    - name: Drain | Point the Ansible host's kubeconfig at another control plane node
       ansible.builtin.import_tasks: ../tasks/service/release_kubeconfig.yml
 
     - name: Drain | Stop the API server gracefully
@@ -151,7 +151,7 @@
     kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls }}"
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: API servers | Point the controller's kubeconfig at another control plane
+    - name: API servers | Point the Ansible host's kubeconfig at another control plane node
       ansible.builtin.import_tasks: ../tasks/service/release_kubeconfig.yml
       when: __cluster.local_proxy_url is truthy
 

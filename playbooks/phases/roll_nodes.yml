@@ -3,7 +3,7 @@
 # plan_nodes.yml.
 #   roll_change   the task file that changes a node
 
-- name: Nodes | Change the control planes one at a time, and the workers in batches
+- name: Nodes | Change the control plane nodes one at a time, and the workers in batches
   ansible.builtin.import_playbook: roll.yml
   vars:
     roll_phase: Nodes

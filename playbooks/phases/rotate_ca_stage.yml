@@ -64,7 +64,7 @@
     - name: Etcd | Return the member to service
       ansible.builtin.include_tasks: ../tasks/service/return.yml
 
-- name: Control planes | Restart one at a time
+- name: Control plane nodes | Restart one at a time
   hosts: "{{ groups['kube_rotate_' ~ (rotate_ca_pass | default('trust')) ~ '_control_plane'] | default([]) }}"
   gather_facts: false
   serial: *pace
@@ -76,16 +76,16 @@
     service_balancers: "{{ __rotation.plan.balancers }}"
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Control planes | Take the control plane out of service
+    - name: Control plane nodes | Take the control plane node out of service
       ansible.builtin.include_tasks: ../tasks/service/leave.yml
       when: __is_serving
 
-    - name: Control planes | Replace the files, and restart the static pods
+    - name: Control plane nodes | Replace the files, and restart the static pods
       quorum.kubeadm.ca_rotation_host:
         step: apply
         part: control_plane
 
-    - name: Control planes | Return the control plane to service
+    - name: Control plane nodes | Return the control plane node to service
       ansible.builtin.include_tasks: ../tasks/service/return.yml
 
 # The kubelets come after all control planes, so that the tokens that they request for their pods have the right signer.
@@ -107,7 +107,7 @@
   any_errors_fatal: true
   module_defaults: *host
   tasks:
-    - name: Cluster | Update the kubeconfig on the controller
+    - name: Cluster | Update the kubeconfig on the Ansible host
       quorum.kubeadm.kubeconfig:
         dest: "{{ __rotation.plan.kubeconfig }}"
         servers: "{{ __cluster.client_servers }}"

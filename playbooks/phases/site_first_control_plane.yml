@@ -2,7 +2,7 @@
 # Internal: a phase of site. Creates the CA, configures the load balancers and local proxies, starts the first
 # control plane and applies the pod network.
 
-- name: First control plane | Create the cluster's CA
+- name: First node | Create the cluster's CA
   hosts: "{{ groups['kube_site_init'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
@@ -11,22 +11,22 @@
     kube_control_plane_restores: "{{ site_restores | default('') is truthy }}"
   tasks:
     # The lock file may have expired while the software was being copied.
-    - name: First control plane | Lock the host again
+    - name: First node | Lock the host again
       quorum.kubeadm.run_lock:
         state: host_locked
 
-    - name: First control plane | Create the CA
+    - name: First node | Create the CA
       ansible.builtin.include_role:
         name: quorum.kubeadm.kube_control_plane
         tasks_from: ca
         rolespec_validate: false
 
-- name: First control plane | Check that it has not failed
+- name: First node | Check that it has not failed
   hosts: "{{ groups['kube_site_new_cluster'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: First control plane | Check it
+    - name: First node | Check it
       ansible.builtin.include_tasks: ../tasks/site/require_seed.yml
       run_once: true
 
@@ -54,7 +54,7 @@
     - name: Proxies | Configure HAProxy
       ansible.builtin.import_tasks: ../tasks/cluster/configure_haproxy.yml
 
-- name: Proxies | Add the new control planes on the nodes that the plan has not read
+- name: Proxies | Add the new control plane nodes on the nodes that the plan has not read
   hosts: "{{ groups['kube_site_other_proxies'] | default([]) }}"
   gather_facts: false
   ignore_unreachable: true
@@ -70,7 +70,7 @@
     - name: Endpoint | Check it
       ansible.builtin.import_tasks: ../tasks/site/check_endpoint.yml
 
-- name: First control plane | Restore etcd's data, for restore_cluster
+- name: First node | Restore etcd's data, for restore_cluster
   hosts: "{{ groups['kube_site_restore'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
@@ -79,19 +79,19 @@
     etcd_recover_snapshot: "{{ site_restore_snapshot }}"
   tasks:
     # The restored CA is the one that HAProxy has, so no reload has cleared them. kubeadm init needs the endpoint.
-    - name: First control plane | Undo the lost cluster's drains in HAProxy
+    - name: First node | Undo the lost cluster's drains in HAProxy
       ansible.builtin.include_tasks: ../tasks/service/undo_drain.yml
       vars:
         service_undo_servers: "{{ __cluster.control_planes }}"
 
-    - name: First control plane | Restore the snapshot
+    - name: First node | Restore the snapshot
       ansible.builtin.include_role:
         name: quorum.kubeadm.etcd
         tasks_from: recover
         rolespec_validate: false
       when: __site.restores_snapshot
 
-- name: First control plane | Start the cluster while the other nodes load their images
+- name: First node | Start the cluster while the other nodes load their images
   hosts: "{{ groups['kube_site_start'] | default([]) }}"
   gather_facts: false
   strategy: free
@@ -103,26 +103,26 @@
     kube_control_plane_etcd_endpoints: "{{ __site.etcd.endpoints }}"
     kube_control_plane_etcd_host: "{{ __site.etcd.ca_host }}"
   tasks:
-    - name: First control plane | Start the cluster
+    - name: First node | Start the cluster
       ansible.builtin.include_tasks: ../tasks/site/init_{{ __site.etcd.topology }}.yml
       when: __site.starts_cluster
 
-    - name: First control plane | Load the images on the other nodes
+    - name: First node | Load the images on the other nodes
       ansible.builtin.import_tasks: ../tasks/software/load_images.yml
       vars:
         __kube_bundle_has_joined: "{{ __kube_preflight_node.node.kubernetes.kubelet_conf | default(false) is truthy }}"
       when: not __site.starts_cluster
 
-- name: First control plane | Check that it has not failed
+- name: First node | Check that it has not failed
   hosts: "{{ groups['kube_site_new_cluster'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
   tasks:
-    - name: First control plane | Check it
+    - name: First node | Check it
       ansible.builtin.include_tasks: ../tasks/site/require_seed.yml
       run_once: true
 
-- name: Cluster | Copy the kubeconfig to the controller and apply the pod network
+- name: Cluster | Copy the kubeconfig to the Ansible host and apply the pod network
   hosts: "{{ groups['kube_site_present'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
@@ -133,7 +133,7 @@
     kube_cni_restored: "{{ site_restores | default('') | length > 0 }}"
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Cluster | Copy the kubeconfig to the controller
+    - name: Cluster | Copy the kubeconfig to the Ansible host
       quorum.kubeadm.kubeconfig:
         dest: "{{ kube_kubeconfig }}"
         servers: "{{ __cluster.client_servers }}"

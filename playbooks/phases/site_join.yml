@@ -33,7 +33,7 @@
     kube_control_plane_etcd_endpoints: "{{ __site.etcd.endpoints }}"
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: API servers | Point the controller's kubeconfig at another control plane
+    - name: API servers | Point the Ansible host's kubeconfig at another control plane node
       ansible.builtin.import_tasks: ../tasks/service/release_kubeconfig.yml
       when: __cluster.local_proxy_url is truthy
 
@@ -43,7 +43,7 @@
         tasks_from: etcd_servers
         rolespec_validate: false
 
-- name: Control planes | Create the join credentials
+- name: Control plane nodes | Create the join credentials
   hosts: "{{ groups['kube_site_join_control_plane'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true
@@ -55,25 +55,25 @@
     kube_control_plane_api_urls: "{{ __cluster.api_urls }}"
   tasks:
     # A host that fails only drops out of the run. An etcd of two members would lose its quorum with either one.
-    - name: Control planes | Stop if one of them has failed
+    - name: Control plane nodes | Stop if one of them has failed
       quorum.kubeadm.step:
         name: message
         args:
-          what: No control plane joins, because {{ __failed | join(', ') }} failed, see above
+          what: No control plane node joins, because {{ __failed | join(', ') }} failed, see above
           next: ["Fix this, then ", {rerun: {}}]
       vars:
         __failed: "{{ ansible_play_hosts_all | difference(ansible_play_hosts) | sort }}"
       when: __failed is truthy
       run_once: true
 
-    - name: Control planes | Create the credentials
+    - name: Control plane nodes | Create the credentials
       ansible.builtin.import_role:
         name: quorum.kubeadm.kube_control_plane
         tasks_from: credentials
         rolespec_validate: false
       run_once: true
 
-- name: Control planes | Join one at a time
+- name: Control plane nodes | Join one at a time
   hosts: "{{ groups['kube_site_join_control_plane'] | default([]) }}"
   gather_facts: false
   serial: 1
@@ -85,25 +85,25 @@
     kube_control_plane_schedulable: "{{ __site.schedulable }}"
   tasks:
     # HAProxy keeps a drain for a machine that returns under the same name, and through a restore. The join needs the endpoint.
-    - name: Control planes | Undo earlier drains in HAProxy
+    - name: Control plane nodes | Undo earlier drains in HAProxy
       ansible.builtin.include_tasks: ../tasks/service/undo_drain.yml
       vars:
         service_undo_servers: "{{ [inventory_hostname, __site.seed] | unique }}"
       when: __site.ca_pem is truthy
 
-    - name: Control planes | Join
+    - name: Control plane nodes | Join
       ansible.builtin.include_role:
         name: quorum.kubeadm.kube_control_plane
         tasks_from: join
         rolespec_validate: false
 
-- name: Control planes | Install the recovery services
+- name: Control plane nodes | Install the recovery services
   hosts: "{{ groups['kube_site_eviction_guard'] | default([]) }}"
   gather_facts: false
   vars:
     kube_receipts: "{{ __site.receipts }}"
   tasks:
-    - name: Control planes | Install the boot service for static pods, and the eviction guard if it is needed
+    - name: Control plane nodes | Install the boot service for static pods, and the eviction guard if it is needed
       ansible.builtin.include_role:
         name: quorum.kubeadm.kube_control_plane
         tasks_from: eviction_guard

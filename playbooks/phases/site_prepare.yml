@@ -69,7 +69,7 @@
       run_once: true
 
     # A node that joins gets the kubelet defaults of its cluster, also with --limit.
-    - name: Plan | Read the facts of a running control plane if the play has none
+    - name: Plan | Read the facts of a running control plane node if the play has none
       quorum.kubeadm.node_info:
       loop: >-
         {{ [__kube_preflight_plan.plan.seed] | select | reject('in', ansible_play_batch) | list
@@ -141,11 +141,11 @@
       when: __schedule.previews_addons and kube_addons | quorum.kubeadm.as_list is truthy
       run_once: true
 
-    - name: Plan | Stop here unless the control planes need more checks
+    - name: Plan | Stop here unless the control plane nodes need more checks
       ansible.builtin.meta: end_play
       when: not __schedule.checks_control_planes
 
-    - name: Plan | Check the control planes
+    - name: Plan | Check the control plane nodes
       any_errors_fatal: true
       block:
         - name: Plan | Find manual changes to API servers that get other etcd endpoints
@@ -194,7 +194,7 @@
         tasks_from: firewall
         rolespec_validate: false
 
-- name: Run lock | Lock the first control plane
+- name: Run lock | Lock the first control plane node
   hosts: "{{ [] if site_prepared | default(false) else groups['kube_site_init'] | default([]) }}"
   gather_facts: false
   any_errors_fatal: true

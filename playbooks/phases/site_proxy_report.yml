@@ -1,7 +1,7 @@
 ---
 # Internal: a phase of site. Names the nodes whose local proxy lacks a new control plane. It precedes verify, which may fail on them.
 
-- name: Proxies | Report the nodes that keep the previous control planes
+- name: Proxies | Report the nodes that keep the previous control plane nodes
   hosts: "{{ groups['kube_site_present'] + groups['kube_site_other_proxies'] if 'kube_site_other_proxies' in groups else [] }}"
   gather_facts: false
   tasks:

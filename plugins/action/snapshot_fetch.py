@@ -59,5 +59,7 @@ class ActionModule(CollectionAction):
             return result | {"size": os.path.getsize(dest)}
         except OSError as exc:
             step = NextStep("Make room for the snapshot in that directory, ", THEN_RERUN)
-            error = KubeadmError("The controller cannot store the snapshot", where=dest, found=str(exc), next_step=step)
+            error = KubeadmError(
+                "The Ansible host cannot store the snapshot", where=dest, found=str(exc), next_step=step
+            )
             return result | {"failed": True, **error.result()}

@@ -119,7 +119,8 @@ def issue(api: KubeApi, request: AccessRequest, options: Mapping[str, Any], say:
     say(f"  file:    {path}\n  context: {context}")
     if target.control_planes:
         say(
-            f"If {target.cluster['server']} is down, switch to a control plane ({', '.join(target.control_planes)}):\n"
+            f"If {target.cluster['server']} is down, switch to a control plane node "
+            f"({', '.join(target.control_planes)}):\n"
             f"  kubectl --kubeconfig {shlex.quote(path)} config use-context {name_for(context, 'NAME')}"
         )
     report_others(api, credential, say)

@@ -20,7 +20,7 @@ description:
   - For every role and host, counts the tasks that ran, were skipped, changed something or failed, and the handlers that
     reported a change.
   - Estimates one call for each module run, including each loop item and each retry. Calls that use the C(local)
-    connection are counted separately, as controller calls.
+    connection are counted separately, as calls on the Ansible host.
   - Records no command lines, arguments or results.
   - Prints a table at the end of the run, and also writes the report as JSON if O(output_path) is set.
 options:

@@ -22,6 +22,6 @@ attributes:
 options: {}
 attributes:
   action:
-    description: Runs on the controller, as an action plugin.
+    description: Runs on the Ansible host, as an action plugin.
     support: full
 """

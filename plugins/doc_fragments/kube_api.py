@@ -11,7 +11,7 @@ class ModuleDocFragment:
 options:
   kubeconfig:
     description:
-      - Path of the kubeconfig on the host where the module runs, normally the controller.
+      - Path of the kubeconfig on the host where the module runs, normally the Ansible host.
       - The current context is used. It needs a CA and a client certificate or a token.
         C(exec), C(auth-provider), C(proxy-url) and C(insecure-skip-tls-verify) are refused.
     type: path
@@ -19,7 +19,7 @@ options:
   endpoints:
     description:
       - URLs of API servers to try in this order, such as V(https://192.0.2.10:6443). A typical list has the VIP first,
-        then each control plane. If empty, the kubeconfig's server is used.
+        then each control plane node. If empty, the kubeconfig's server is used.
       - Endpoints that do not respond, or whose certificate is not signed by the kubeconfig's CA, are skipped. HTTP
         errors from 400 to 499 are final.
       - The first endpoint that responds is used for the rest of the call.

@@ -103,7 +103,8 @@ options:
     type: str
     default: ""
   desired:
-    description: Name of the variable with a control plane's desired settings, which are returned with the running ones.
+    description:
+      - Name of the variable with a control plane node's desired settings, which are returned with the running ones.
     type: str
     default: ""
   file_digests:

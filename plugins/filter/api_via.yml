@@ -12,7 +12,7 @@ DOCUMENTATION:
     why: The playbooks no longer use this filter.
     alternative: Use the step C(api_host).
   description:
-    - Returns V(localhost) if the controller can reach the API, and otherwise the first control plane that responded.
+    - Returns V(localhost) if the Ansible host can reach the API, and otherwise the first control plane node that responded.
     - The call is control_planes | quorum.kubeadm.api_via(hostvars, route=None).
 RETURN:
   _value:

@@ -19,7 +19,7 @@ DOCUMENTATION:
       type: dict
       required: true
     running:
-      description: The files of a running control plane, in base64 by path. They override those from the inventory.
+      description: The files of a running control plane node, in base64 by path. They override those from the inventory.
       type: dict
 
 EXAMPLES: |

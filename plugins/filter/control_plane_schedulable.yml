@@ -6,7 +6,7 @@ DOCUMENTATION:
   name: control_plane_schedulable
   author: quorum.kubeadm contributors (@quorum-kubeadm)
   version_added: 0.2.0
-  short_description: (Internal) Return whether ordinary pods may run on a control plane
+  short_description: (Internal) Return whether ordinary pods may run on a control plane node
   deprecated:
     removed_in: 99.0.0
     why: The playbooks no longer use this filter.
@@ -17,5 +17,5 @@ DOCUMENTATION:
     - The call is name | quorum.kubeadm.control_plane_schedulable(hostvars, groups).
 RETURN:
   _value:
-    description: Whether the control plane joins without kubeadm's taint.
+    description: Whether the control plane node joins without kubeadm's taint.
     type: bool

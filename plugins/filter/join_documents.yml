@@ -25,7 +25,7 @@ DOCUMENTATION:
       type: str
       required: true
     control_plane:
-      description: Whether the node becomes a control plane.
+      description: Whether the machine joins as a control plane node.
       type: bool
       default: false
 

@@ -9,8 +9,8 @@ DOCUMENTATION:
   version_added: 0.1.0
   short_description: (Internal) List the hosts that site must run on to join these machines
   description:
-    - A worker needs itself and one control plane. A control plane also needs the load balancers. An external etcd machine needs
-      the other etcd machines and every control plane.
+    - A worker needs itself and one control plane node. A control plane node also needs the load balancers. An external etcd machine needs
+      the other etcd machines and every control plane node.
   positional: names
   options:
     _input:

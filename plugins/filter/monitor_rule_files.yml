@@ -12,7 +12,7 @@ DOCUMENTATION:
     - Returns the files as O(quorum.kubeadm.host_config#module:files), without expanding their templates.
   options:
     _input:
-      description: Absolute paths on the controller.
+      description: Absolute paths on the Ansible host.
       type: list
       elements: str
       required: true

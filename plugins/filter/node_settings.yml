@@ -17,6 +17,6 @@ DOCUMENTATION:
 RETURN:
   _value:
     description:
-      - C(labels) and C(taints) by host. With C(groups), control planes also have C(workloads) and C(joined), and C(schedulable)
+      - C(labels) and C(taints) by host. With C(groups), control plane nodes also have C(workloads) and C(joined), and C(schedulable)
         if only C(kube_control_plane_schedulable) lets pods run there.
     type: dict

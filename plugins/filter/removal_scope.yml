@@ -9,8 +9,8 @@ DOCUMENTATION:
   version_added: 0.1.0
   short_description: (Internal) List the hosts to check before removing these machines
   description:
-    - Returns the load balancers, the control planes, the external etcd machines and the machines to remove.
-    - If only workers are removed, and none is replaced, it returns those workers and the control planes.
+    - Returns the load balancers, the control plane nodes, the external etcd machines and the machines to remove.
+    - If only workers are removed, and none is replaced, it returns those workers and the control plane nodes.
   positional: names, replacement
   options:
     _input:

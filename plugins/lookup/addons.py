@@ -12,7 +12,7 @@ author:
 version_added: 0.2.0
 short_description: (Internal) Render the Kubernetes objects of a cluster's add-ons
 description:
-  - Downloads the manifests and charts to the controller, verifies them, and adapts them to the cluster.
+  - Downloads the manifests and charts to the Ansible host, verifies them, and adapts them to the cluster.
   - The objects contain the values of secret settings.
 options:
   _terms:

@@ -28,7 +28,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 _list:
-  description: The path on the controller.
+  description: The path on the Ansible host.
   type: list
   elements: str
 """

@@ -12,7 +12,7 @@ author:
 version_added: 0.2.0
 short_description: (Internal) Render the Kubernetes objects of Cilium or Calico
 description:
-  - Downloads the upstream chart or manifest to the controller, verifies its checksum, and adapts it to the cluster.
+  - Downloads the upstream chart or manifest to the Ansible host, verifies its checksum, and adapts it to the cluster.
   - Used by the C(kube_cni) role.
 options:
   _terms:
@@ -21,7 +21,7 @@ options:
     elements: dict
     required: true
 requirements:
-  - C(helm) on the controller, for Cilium
+  - C(helm) on the Ansible host, for Cilium
 """
 
 EXAMPLES = r"""

@@ -29,7 +29,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 _list:
-  description: The directory on the controller, which may not exist yet.
+  description: The directory on the Ansible host, which may not exist yet.
   type: list
   elements: str
 """

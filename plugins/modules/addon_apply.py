@@ -13,9 +13,9 @@ version_added: 0.3.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:
-  - Renders the add-ons in C(kube_addons) on the controller and compares all of them with the cluster before it changes
-    anything. Refuses objects that belong to a Helm release or another add-on, changes to immutable fields, and a
-    skipped minor version if the add-on requires sequential upgrades.
+  - Renders the add-ons in C(kube_addons) on the Ansible host and compares all of them with the cluster before it
+    changes anything. Refuses objects that belong to a Helm release or another add-on, changes to immutable fields, and
+    a skipped minor version if the add-on requires sequential upgrades.
   - Applies each add-on step by step. After a step, waits for its CustomResourceDefinitions, workloads and conditions.
     Once the add-on is healthy, deletes the objects that have left its release, except for CustomResourceDefinitions,
     namespaces, claims, volumes and the kinds that the add-on keeps.
@@ -38,7 +38,7 @@ options:
     default: false
   controller_kubeconfig:
     description:
-      - A kubeconfig on the controller that may be missing or outdated. If the API accepts it, requests are sent
+      - A kubeconfig on the Ansible host that may be missing or outdated. If the API accepts it, requests are sent
         directly, which is much faster than relaying each one through the delegated host.
     type: path
   new_cluster:

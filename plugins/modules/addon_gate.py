@@ -13,7 +13,7 @@ version_added: 0.3.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:
-  - Reads the records of the installed add-ons from the cluster, and evaluates their C(gates) on the controller. The
+  - Reads the records of the installed add-ons from the cluster, and evaluates their C(gates) on the Ansible host. The
     Python package C(jmespath) is needed only if an add-on has gates.
   - Gates do not apply if all O(nodes) are dead, or were cordoned by an earlier drain.
 options:

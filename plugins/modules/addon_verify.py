@@ -17,7 +17,7 @@ description:
     are ready, that its APIs respond and that its health conditions hold. Warns about add-ons that are not listed.
   - Then runs the proofs of the healthy add-ons in a temporary namespace.
   - Reads C(kube_addons) from the host's variables, so secret settings are never task arguments. It downloads nothing.
-  - Runs on the controller. If the task is delegated to a node, that node relays the API requests.
+  - Runs on the Ansible host. If the task is delegated to a node, that node relays the API requests.
   - Does not fail when a check fails. It returns rows, and the step C(verify_report) fails because of them.
 options:
   kubeconfig:

@@ -33,7 +33,7 @@ options:
     type: int
     default: 0
   backends:
-    description: The address of each control plane, by name.
+    description: The address of each control plane node, by name.
     type: dict
     default: {}
   files:

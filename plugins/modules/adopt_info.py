@@ -15,7 +15,7 @@ author:
 description:
   - Reads the kubelet, containerd, the static pod manifests and kubeadm's ConfigMaps. Changes nothing.
   - Compares the manifests with a dry run of kubeadm, so that manual edits are found too.
-  - The files are evaluated on the controller and may contain secrets, so set C(no_log) on the task.
+  - The files are evaluated on the Ansible host and may contain secrets, so set C(no_log) on the task.
   - With O(containerd) or O(kubelet), it instead compares the effective configuration of that service with the planned
     one, and fails if they differ. Only the names of settings then leave the host.
 options:

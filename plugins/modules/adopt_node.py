@@ -25,7 +25,7 @@ options:
         configured HAProxy, and restores it unless the API responds at O(server).
       - V(admins_switched) writes O(server) into C(admin.conf).
       - V(reverting) records that a rollback has started.
-      - V(stored) restores kubeadm's ConfigMaps, on a control plane.
+      - V(stored) restores kubeadm's ConfigMaps, on a control plane node.
       - V(restored) restores the files, and restarts containerd and the kubelet. V(absent) then deletes the record.
       - The other states convert an etcd that kubeadm does not run. V(etcd_prepared) copies its CA to kubeadm's path,
         and saves the files of a dedicated machine. V(etcd_switching) precedes the files of the etcd role.

@@ -54,7 +54,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Import the images of a control plane
+- name: Import the images of a control plane node
   quorum.kubeadm.bundle_images:
     source: /srv/bundles/1.36.3
     roles: [control_plane]

@@ -13,13 +13,13 @@ version_added: 0.1.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:
-  - Verifies the bundle's signature on the controller, determines which parts the host is missing, and copies only those
-    over the Ansible connection. Every part is verified on both the controller and the host.
+  - Verifies the bundle's signature on the Ansible host, determines which parts the target host is missing, and copies
+    only those over the Ansible connection. Every part is verified on both hosts.
   - The manifest is written last, so a bundle with a manifest is complete. Nothing is installed and no service is
     changed.
 options:
   bundle:
-    description: Path of the bundle on the controller.
+    description: Path of the bundle on the Ansible host.
     type: path
     required: true
   key:
@@ -49,7 +49,7 @@ options:
   urls:
     description:
       - URLs of other hosts that serve the bundle. Missing parts are then downloaded from them, not copied from the
-        controller.
+        Ansible host.
     type: list
     elements: str
     default: []
@@ -81,7 +81,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 sent:
-  description: Parts that were copied from the controller.
+  description: Parts that were copied from the Ansible host.
   returned: success
   type: list
   elements: str

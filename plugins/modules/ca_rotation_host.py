@@ -21,7 +21,7 @@ options:
       - V(prepare) stores the record and the keys. V(finish) marks the record, and V(forget) deletes both.
       - V(apply) replaces the files of one O(part), and restarts it. V(prove) checks that O(stage) is in effect.
       - V(publish) makes C(cluster-info), C(extension-apiserver-authentication) and the rotation's ConfigMap match the
-        files of this control plane.
+        files of this control plane node.
       - V(cluster) also waits for C(kube-root-ca.crt), renews tokens, and restarts the cluster's own pods.
       - After a leak, V(admit) gives C(admin.conf) a temporary group, and V(shut_out) unbinds its usual one.
         V(readmit) and V(dismiss) undo both. V(report) lists recently written objects, and V(audit) the tokens and
@@ -47,7 +47,7 @@ options:
     default: 127.0.0.1
   wait:
     description:
-      - With V(apply), set it to V(false) for etcd or a control plane that cannot become healthy yet. Its running
+      - With V(apply), set it to V(false) for etcd or a control plane node that cannot become healthy yet. Its running
         servers restart, stopped static pods stay stopped, and nothing is rolled back.
     type: bool
     default: true

@@ -23,7 +23,7 @@ options:
   scope:
     description:
       - V(files) reads only the public content of the certificate files, and the record.
-      - V(host) adds the pods' tokens and the audit log. V(cluster) also queries the API from this control plane.
+      - V(host) adds the pods' tokens and the audit log. V(cluster) also queries the API from this control plane node.
       - V(keys) reads the private keys of the CAs and the service account instead, so the task needs C(no_log).
     type: str
     choices: [files, host, cluster, keys]
@@ -52,7 +52,7 @@ rotation:
   returned: success
   type: dict
 shared_keys:
-  description: The fingerprints of the keys that all control planes share, and which of their files are damaged.
+  description: The fingerprints of the keys that all control plane nodes share, and which of their files are damaged.
   returned: success
   type: dict
 second_manifests:

@@ -15,7 +15,8 @@ author:
 description:
   - Reads the kubeadm, kubeconfig, kubelet, etcd and HAProxy certificates in one call, and compares them with the
     certificates served on the host's ports. Does not use the API, so it works even if everything has expired.
-  - The host only reads public PEM, with Python's standard library. The controller parses it and needs C(cryptography).
+  - The target host only reads public PEM, with Python's standard library. The Ansible host parses it and needs
+    C(cryptography).
   - A missing, damaged or unreadable certificate is reported in the result and does not fail the task. Use
     the step C(certificate_report) to check the results of all hosts.
 options:
@@ -55,7 +56,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Read the certificates of a control plane with stacked etcd
+- name: Read the certificates of a control plane node with stacked etcd
   quorum.kubeadm.certificate_info:
     name: cp1
     roles: [control_plane, etcd]

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: certificate_key
-short_description: Create or verify the key that joining control planes use to decrypt the cluster's certificates
+short_description: Create or verify the key that joining control plane nodes use to decrypt the cluster's certificates
 version_added: 0.1.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
@@ -52,10 +52,10 @@ options:
     description: Internal. The action plugin uses it to talk to the module on a delegate host. Tasks must not set it.
     type: dict
 requirements:
-  - cryptography (on the controller only)
+  - cryptography (on the Ansible host only)
 notes:
-  - Keys are generated and used only on the controller. If the task is delegated to another host, that host returns the
-    encrypted Secret and never receives O(key).
+  - Keys are generated and used only on the Ansible host. If the task is delegated to another host, that host returns
+    the encrypted Secret and never receives O(key).
 attributes:
   check_mode:
     details: Verifies in the same way, but stores nothing.
@@ -155,7 +155,7 @@ def check_token(api: KubeApi, token_id: str, least: timedelta) -> None:
     secret = api.find(secret_path(tokens.secret_name(tokens.check_id(token_id))))
     why = tokens.expiry_problem(tokens.from_secret(secret) if secret else None, api.now(), least)
     if why:
-        step = NextStep("Create another one on a control plane: ", Shell("kubeadm token create"))
+        step = NextStep("Create another one on a control plane node: ", Shell("kubeadm token create"))
         raise RefusedError(f"Bootstrap token {token_id} {why}", where=api.endpoint, next_step=step)
 
 

@@ -14,7 +14,7 @@ author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:
   - Checks that the nodes are those of the inventory, Ready, and have the expected version. Checks C(/readyz) of every
-    API server and through the VIP, the zones of the control planes, and that no bootstrap tokens and no Secret
+    API server and through the VIP, the zones of the control plane nodes, and that no bootstrap tokens and no Secret
     C(kubeadm-certs) are left over.
   - With O(probe_pods=true) it also starts a few pods, which connect to each other across nodes, to a Service, and to
     that Service by its DNS name. Only the API has to be reachable from where the module runs.
@@ -22,7 +22,7 @@ description:
   - Does not fail when a check fails. It returns rows, and the step C(verify_report) fails because of them.
 options:
   kubeconfig:
-    description: Path of the kubeconfig on the host where the module runs, usually the controller.
+    description: Path of the kubeconfig on the host where the module runs, usually the Ansible host.
     type: path
     required: true
   endpoints:

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: component_files_info
-short_description: (Internal) Read the files of a control plane's components
+short_description: (Internal) Read the files of a control plane node's components
 version_added: 0.3.0
 description:
-  - Returns the files in C(/etc/kubernetes/component-files) and the default audit policy. A control plane that joins
-    needs them, because it starts from the cluster's stored configuration and not from the inventory.
+  - Returns the files in C(/etc/kubernetes/component-files) and the default audit policy. A control plane node that
+    joins needs them, because it starts from the cluster's stored configuration and not from the inventory.
   - Also returns the CA's chain and the former CAs, if the cluster has them, because kubeadm does not copy those.
   - Also returns the additional static pods, and the files that any static pod mounts.
   - The files may contain secrets. Set C(no_log) on the task.
@@ -23,7 +23,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Read the files of a running control plane
+- name: Read the files of a running control plane node
   quorum.kubeadm.component_files_info:
   delegate_to: cp1
   register: cp1_files

@@ -26,7 +26,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Check another control plane
+- name: Check another control plane node
   quorum.kubeadm.control_plane_info:
     name: cp2
   delegate_to: cp2
@@ -42,7 +42,7 @@ control_plane:
   type: dict
   sample: {name: cp2, api: true, controller_manager: true, scheduler: true, etcd: true}
 shared_keys:
-  description: The fingerprints of the keys that all control planes share, and which of their files are damaged.
+  description: The fingerprints of the keys that all control plane nodes share, and which of their files are damaged.
   returned: success
   type: dict
 silent:

@@ -16,10 +16,10 @@ description:
   - Compares the manifests with two dry runs of kubeadm, one with the configuration that is stored in the cluster and
     one with O(config). A setting that matches neither is a manual change.
   - Reads the stored configuration with the kubelet's credentials. Changes nothing.
-  - The files are compared on the controller and may contain secrets, so set C(no_log) on the task.
+  - The files are compared on the Ansible host and may contain secrets, so set C(no_log) on the task.
 options:
   config:
-    description: On a control plane, kubeadm's InitConfiguration and ClusterConfiguration from the inventory.
+    description: On a control plane node, kubeadm's InitConfiguration and ClusterConfiguration from the inventory.
     type: list
     elements: dict
     default: []

@@ -14,7 +14,7 @@ author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:
   - Before stopping anything, installs and tests a rollback program that runs on a timer and at the next boot. If the
-    test fails, nothing is stopped. The program does not need the controller and removes itself when it is done.
+    test fails, nothing is stopped. The program does not need the Ansible host and removes itself when it is done.
   - Does not check that the drill is safe. The C(drill) playbook uses the step C(drill_plan) for that.
 options:
   state:
@@ -64,7 +64,7 @@ extends_documentation_fragment:
 """
 
 EXAMPLES = r"""
-- name: Stop a control plane for a minute
+- name: Stop a control plane node for a minute
   quorum.kubeadm.drill_failure:
     state: started
     drill: control_plane

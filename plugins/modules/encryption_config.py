@@ -62,7 +62,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.atomic_write i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.api_server import MANIFEST as API_MANIFEST
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.host import KubeadmHost
 
-RESTORE_STEP = "Restore it from another control plane or a backup. Secrets cannot be read without its keys"
+RESTORE_STEP = "Restore it from another control plane node or a backup. Secrets cannot be read without its keys"
 
 
 def ensure(path: str, *, check_mode: bool) -> bool:

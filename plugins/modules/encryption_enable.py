@@ -8,7 +8,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: encryption_enable
-short_description: (Internal) Take one control plane through the steps of enabling encryption at rest
+short_description: (Internal) Take one control plane node through the steps of enabling encryption at rest
 version_added: 0.3.0
 description:
   - Adds only the encryption flag and volume to the API server's manifest, and rolls back if the API server does not
@@ -30,8 +30,8 @@ options:
     required: true
   source_b64:
     description:
-      - For V(decrypting), another control plane's encryption configuration, base64-encoded. Without it, a host that has
-        no key creates one.
+      - For V(decrypting), another control plane node's encryption configuration, base64-encoded. Without it, a host
+        that has no key creates one.
     type: str
     default: ""
   timeout:
@@ -62,7 +62,7 @@ keys:
   type: list
   elements: dict
 rest:
-  description: Everything in the configuration except the keys and the provider order, to compare control planes.
+  description: Everything in the configuration except the keys and the provider order, to compare control plane nodes.
   returned: with O(state=queried)
   type: str
 resources:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: encryption_key
-short_description: (Internal) Manage the keys in a control plane's encryption configuration
+short_description: (Internal) Manage the keys in a control plane node's encryption configuration
 version_added: 0.1.0
 description:
   - Returns the keys in this host's encryption configuration and those loaded by its running API server. Keys are
@@ -82,7 +82,7 @@ loaded:
   type: list
   elements: dict
 rest:
-  description: Everything in the configuration except the keys. Use it to compare control planes.
+  description: Everything in the configuration except the keys. Use it to compare control plane nodes.
   returned: success
   type: str
 resources:
@@ -131,10 +131,10 @@ def new_secrets(config: EncryptionConfig, params: dict[str, Any]) -> dict[str, s
         if name in config.secrets:
             if source.get(name, config.secrets[name]) != config.secrets[name]:
                 raise RefusedError(
-                    f"Another control plane has a different key named {name}",
+                    f"Another control plane node has a different key named {name}",
                     where=params["path"],
                     found="two secrets",
-                    next_step="Compare the files of all control planes. Keep the key that the values in etcd need",
+                    next_step="Compare the files of all control plane nodes. Keep the key that the values in etcd need",
                 )
         elif name in source:
             found[name] = source[name]

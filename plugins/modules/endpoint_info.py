@@ -33,7 +33,7 @@ options:
     type: int
     default: 0
   address:
-    description: The address of this host's API server. Only for control planes.
+    description: The address of this host's API server. Only for control plane nodes.
     type: str
   bind_port:
     description: The port of this host's API server.

@@ -48,7 +48,7 @@ options:
     elements: str
     default: []
   config:
-    description: The documents for C(kubeadm init) on this control plane.
+    description: The documents for C(kubeadm init) on this control plane node.
     type: list
     elements: dict
     default: []

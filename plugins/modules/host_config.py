@@ -78,7 +78,7 @@ options:
         type: list
         elements: str
       origin:
-        description: The file on the controller that the content comes from. A failed validation names it.
+        description: The file on the Ansible host that the content comes from. A failed validation names it.
         type: str
   create_parents:
     description: Create the missing directories of O(files). Existing ones keep their mode and owner.

@@ -44,7 +44,7 @@ attributes:
   check_mode:
     details: Reports missing packages, without contacting the package repositories.
   action:
-    details: Finds missing packages on the controller.
+    details: Finds missing packages on the Ansible host.
 """
 
 EXAMPLES = r"""

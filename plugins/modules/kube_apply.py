@@ -22,7 +22,7 @@ description:
     afterwards. Fields owned by other managers are kept. Objects that were removed from the manifest are not deleted.
 options:
   manifest:
-    description: The manifest as multi-document YAML or JSON. It is parsed on the controller.
+    description: The manifest as multi-document YAML or JSON. It is parsed on the Ansible host.
     type: str
   src:
     description: Path of a manifest file on the host where the module runs.

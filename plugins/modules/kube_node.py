@@ -26,7 +26,7 @@ options:
       - C(labels) is a mapping of label to value. C(taints) is a list of mappings with C(key), C(effect)
         (C(NoSchedule), C(PreferNoSchedule) or C(NoExecute)) and, optionally, C(value). Key and effect together
         identify a taint.
-      - C(workloads) applies to control planes. V(true) removes the taint and the label that kubeadm uses to keep
+      - C(workloads) applies to control plane nodes. V(true) removes the taint and the label that kubeadm uses to keep
         ordinary pods and external load balancers away, unless they are listed in C(taints) or C(labels). V(false)
         restores both if this module removed them, unless C(taints) contains the taint's key. Each change is made only
         once, so later manual changes are kept. If C(workloads) is omitted, both are left alone.
@@ -67,7 +67,7 @@ EXAMPLES = r"""
       worker-2: {}
   delegate_to: localhost
 
-- name: Allow ordinary pods on a control plane
+- name: Allow ordinary pods on a control plane node
   quorum.kubeadm.kube_node:
     kubeconfig: "{{ kube_kubeconfig }}"
     nodes:

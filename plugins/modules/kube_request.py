@@ -13,7 +13,7 @@ version_added: 0.3.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:
-  - Action plugins that must run on the controller call this module when they are delegated to a node.
+  - Action plugins that must run on the Ansible host call this module when they are delegated to a node.
   - The caller is responsible for retries, for failover and for making the request a dry run in check mode.
 options:
   kubeconfig:

@@ -13,8 +13,8 @@ version_added: 0.2.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:
-  - Kubernetes never moves a running pod. All cluster DNS pods start on the first control plane and stay there after
-    other nodes join, so losing that machine would stop name resolution.
+  - Kubernetes never moves a running pod. All cluster DNS pods start on the first control plane node and stay there
+    after other nodes join, so losing that machine would stop name resolution.
   - If all matching pods are on one node and another node is ready, evicts half of them while the rest keep serving. The
     scheduler decides where the replacements run. kubeadm's CoreDNS prefers other nodes.
   - Does nothing if the pods already run on several nodes, or if there is only one pod.

@@ -11,14 +11,15 @@ module: kubeadm
 short_description: Run a kubeadm action on a node, unless it is already done
 version_added: 0.1.0
 description:
-  - Creates the cluster CA, starts the first control plane, uploads the CAs for other control planes, or joins a node.
-    On external etcd hosts, it creates the etcd CA and certificates.
+  - Creates the cluster CA, starts the first control plane node, uploads the CAs for other control plane nodes, or joins
+    a node. On external etcd hosts, it creates the etcd CA and certificates.
   - Does nothing if the action is already done, and resumes an interrupted one. If the node of an interrupted join is
     Ready, its kubelet is first stopped for about a minute, because kubeadm refuses to join a Ready node.
   - Everything that kubeadm writes is synced to disk, and files of a running node are replaced atomically. A resumed
     action first deletes files that a power cut has damaged. A damaged CA or service account key is replaced only if no
     cluster can have started from it.
-  - While a control plane joins, its kubelet is restarted once if that ends its wait for a client certificate sooner.
+  - While a control plane node joins, its kubelet is restarted once if that ends its wait for a client certificate
+    sooner.
   - If C(/etc/kubernetes/pki/ca-chain.crt) exists, V(init) and V(join) append it to the API server's certificate before
     the server starts.
   - After V(init) and V(join), a stacked etcd member gets the guard of M(quorum.kubeadm.etcd_guard).
@@ -30,13 +31,13 @@ options:
   action:
     description:
       - V(ca) creates C(/etc/kubernetes/pki/ca.crt) and its key.
-      - V(init) starts the first control plane.
+      - V(init) starts the first control plane node.
       - V(upload_certs) stores the CAs in the Secret C(kubeadm-certs), encrypted with O(certificate_key).
-      - V(join) joins this node, as a control plane if the configuration has a C(controlPlane) section.
+      - V(join) joins this node, as a control plane node if the configuration has a C(controlPlane) section.
       - V(upload_config) stores the cluster configuration in the cluster, where joins and upgrades read it. A kubeadm
         add-on that is disabled there stays disabled.
       - V(upload_all) does the same for both the cluster and the kubelet configuration.
-      - V(upgrade_apply) upgrades the first control plane, V(upgrade_node) every other node. Both need an
+      - V(upgrade_apply) upgrades the first control plane node, V(upgrade_node) every other node. Both need an
         UpgradeConfiguration. V(upgrade_addons) upgrades CoreDNS and kube-proxy.
       - V(api_server) regenerates the API server manifest if its etcd endpoints differ from the configuration, and waits
         until the API server is ready with the new ones.
@@ -76,7 +77,7 @@ options:
     description: Bootstrap token for V(join). For V(init), the only token that kubeadm creates, valid for 15 minutes.
     type: str
   certificate_key:
-    description: Key of 64 hexadecimal digits, for V(upload_certs) and for joining a control plane.
+    description: Key of 64 hexadecimal digits, for V(upload_certs) and for joining a control plane node.
     type: str
   ca_cert:
     description:

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: kubeconfig
-short_description: Copy the administrator's kubeconfig to the controller
+short_description: Copy the administrator's kubeconfig to the Ansible host
 version_added: 0.1.0
 description:
-  - Reads a kubeconfig on a control plane and writes it to the controller. The new file's mode is never more permissive
-    than 0600.
+  - Reads a kubeconfig on a control plane node and writes it to the Ansible host. The new file's mode is never more
+    permissive than 0600.
   - If O(dest) exists and its current context is for this cluster, only that context's credentials are updated, and
     only if it has the same user. A file whose only context is an earlier cluster at the same endpoint is archived
     first. Any other file is refused.
@@ -26,7 +26,7 @@ options:
     type: path
     default: /etc/kubernetes/admin.conf
   dest:
-    description: Path on the controller. A missing directory is created with mode 0700.
+    description: Path on the Ansible host. A missing directory is created with mode 0700.
     type: path
     required: true
   ca_pem:
@@ -34,16 +34,18 @@ options:
     type: str
   endpoints:
     description:
-      - URLs of API servers. If these and O(ca_pem) are set, a working file on the controller is kept without connecting
-        to the host. It must be private, belong to this CA, be valid for another two months and grant admin access.
+      - URLs of API servers. If these and O(ca_pem) are set, a working file on the Ansible host is kept without
+        connecting to the node. It must be private, belong to this CA, be valid for another two months and grant admin
+        access.
     type: list
     elements: str
     default: []
   servers:
     description:
       - The servers for clients, which replace the one in O(src) if the nodes use local proxies.
-      - The usual context then points at the endpoint, or else at a control plane. That one changes only if it is gone,
-        or if it is among O(endpoints) and not ready. Each control plane also gets a context, C(CONTEXT/NAME).
+      - The usual context then points at the endpoint, or else at a control plane node. That one changes only if it is
+        gone, or if it is among O(endpoints) and not ready. Each control plane node also gets a context,
+        C(CONTEXT/NAME).
       - A server that the user has set in O(dest) is kept.
     type: dict
     version_added: 0.4.0
@@ -53,7 +55,7 @@ options:
         type: str
         default: ""
       control_planes:
-        description: URL of the API server on each control plane, by name.
+        description: URL of the API server on each control plane node, by name.
         type: dict
         default: {}
       local_proxy:
@@ -66,7 +68,7 @@ options:
     default: false
     version_added: 0.4.0
   stopping:
-    description: With O(contexts_only), the control planes whose API server is about to stop. They count as down.
+    description: With O(contexts_only), the control plane nodes whose API server is about to stop. They count as down.
     type: list
     elements: str
     default: []
@@ -85,11 +87,11 @@ attributes:
   diff_mode:
     details: A kubeconfig is a secret and is not shown.
   action:
-    details: Runs on the controller; one remote call reads the file.
+    details: Runs on the Ansible host; one remote call reads the file.
 """
 
 EXAMPLES = r"""
-- name: Kubeconfig | Copy it to the controller
+- name: Kubeconfig | Copy it to the Ansible host
   quorum.kubeadm.kubeconfig:
     dest: ~/.kube/lab.conf
   no_log: true
@@ -97,7 +99,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 path:
-  description: The file on the controller.
+  description: The file on the Ansible host.
   returned: success
   type: str
 archived:

@@ -53,9 +53,9 @@ options:
     description: Internal. The action plugin uses it to talk to the module on a delegate host. Tasks must not set it.
     type: dict
 requirements:
-  - cryptography (on the controller only)
+  - cryptography (on the Ansible host only)
 notes:
-  - Requests are validated on the controller, even if the task is delegated to another host. Each decision names the
+  - Requests are validated on the Ansible host, even if the task is delegated to another host. Each decision names the
     UID and resource version that were validated, so a request that was changed or replaced since is not approved.
 attributes:
   check_mode:

@@ -29,7 +29,7 @@ options:
     required: true
     choices: [drained, ready, queried]
   server:
-    description: Exact name of the control plane. Required for V(drained) and V(ready).
+    description: Exact name of the control plane node. Required for V(drained) and V(ready).
     type: str
   backend:
     description: Name of the backend in C(haproxy.cfg).

@@ -77,7 +77,7 @@ options:
     elements: str
     default: []
   config:
-    description: On a control plane, kubeadm's configuration from the inventory, without secrets.
+    description: On a control plane node, kubeadm's configuration from the inventory, without secrets.
     type: list
     elements: dict
     default: []

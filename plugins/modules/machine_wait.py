@@ -19,7 +19,7 @@ options:
     description:
       - V(responding) waits until Ansible can run a module on the machine, and V(stopped) until it cannot connect.
       - V(healthy) waits until the services of O(roles) have run for O(stable_seconds) without a restart. A node must
-        be Ready, and a control plane's components must respond.
+        be Ready, and a control plane node's components must respond.
     type: str
     required: true
     choices: [responding, healthy, stopped]

@@ -20,9 +20,9 @@ author:
 options:
   state:
     description:
-      - V(queried) returns the cluster's CA. Run it on a control plane.
+      - V(queried) returns the cluster's CA. Run it on a control plane node.
       - V(requested) generates a key and a CSR on the monitor if the certificate needs renewal.
-      - V(signed) signs the request. Run it on a control plane that has the CA's key.
+      - V(signed) signs the request. Run it on a control plane node that has the CA's key.
       - V(installed) installs the certificate on the monitor.
     type: str
     choices: [queried, requested, signed, installed]
@@ -130,7 +130,7 @@ def run(host: KubeadmHost, params: dict[str, Any], *, check_mode: bool) -> dict[
     if state == "queried":
         ca_pem = only_certificates(host.read_text(f"{PKI}/ca.crt"))
         if not ca_pem:
-            step = "Run this on a control plane"
+            step = "Run this on a control plane node"
             raise InputError("This host does not have the cluster's CA", where=f"{PKI}/ca.crt", next_step=step)
         return {"changed": False, "ca": ca_pem}
     if state == "requested":

@@ -11,7 +11,7 @@ module: move_host
 short_description: (Internal) Change a node's address in its files, static pods and etcd member
 version_added: 0.3.0
 description:
-  - Replaces the address in the kubelet's flags. On a control plane, it also replaces it in the certificates,
+  - Replaces the address in the kubelet's flags. On a control plane node, it also replaces it in the certificates,
     kubeconfigs and manifests, updates the peer URL of a stacked etcd member, and restarts the static pods.
   - Rolls back if the static pods do not become healthy and the machine still has its old address.
   - Performs no safety check. The C(move_node) playbook first checks that the move is safe.
@@ -23,7 +23,7 @@ options:
       - V(queried) only reads.
       - V(started) records the move on the host, so that a later run can resume it.
       - V(moved) changes the address. On a worker, the caller restarts the kubelet.
-      - V(noted) runs on another control plane, and updates the list of members in a comment of its etcd manifest.
+      - V(noted) runs on another control plane node, and updates the list of members in a comment of its etcd manifest.
       - V(recreated) records that the node's host-network pods have been recreated.
       - V(finished) deletes the record.
     type: str
@@ -44,7 +44,7 @@ options:
     type: str
     default: ""
   config:
-    description: kubeadm's configuration documents, for the certificates of a control plane.
+    description: kubeadm's configuration documents, for the certificates of a control plane node.
     type: list
     elements: dict
     default: []

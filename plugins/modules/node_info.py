@@ -29,7 +29,7 @@ options:
         of the same name.
       - Several names give one list with all their values. For suboptions, use a mapping with a name for each.
       - V(NAME.KEY) is the text at that key of a mapping, or empty if either is missing.
-      - With many hosts, this is faster on the controller than a template for each option.
+      - With many hosts, this is faster on the Ansible host than a template for each option.
     type: dict
 extends_documentation_fragment:
   - quorum.kubeadm.attributes
@@ -79,7 +79,7 @@ node:
       C(damaged) (what is wrong with each file of kubeadm or the kubelet that is empty or truncated),
       C(ca_rotation) (C(started) and C(stage) of an unfinished one),
       C(pods_dir), C(api) by URL, C(proxied_pods) (static pods with an HTTP proxy in their environment),
-      C(endpoint_addresses) (what a control plane resolves the endpoint's name to),
+      C(endpoint_addresses) (what a control plane node resolves the endpoint's name to),
       C(node_name) by its kubelet's certificate, C(etcd_start) (C(without_data), whether the member then V(refuses),
       V(bootstraps) or V(rejoins), C(has_log), and C(pending_flags) of its manifest; null without a member),
       C(node_ip) and C(node_ip_overridden) of the kubelet, C(kubelet_edits) (manual changes to its service's files),
@@ -89,7 +89,7 @@ node:
       address that Ansible comes from), null if nothing is closed.
     - C(etcd) (C(etcd) as M(quorum.kubeadm.etcd_info) returns it, or C(error)), null without O(etcd).
     - C(etcd_sync_ms), the 90th percentile of C(fdatasync), null unless O(etcd_disk) has measured it.
-    - C(running), what runs on a control plane and what its cluster has stored, and C(desired), see O(desired).
+    - C(running), what runs on a control plane node and what its cluster has stored, and C(desired), see O(desired).
     - C(arp) (address, interface, answered, mac, error), C(vrrp) (source, vrid, priority, vip).
     - C(health), null without O(health). C(disks), C(memory_available_mib), C(conntrack) (entries and limit),
       C(kubelet_config) (eviction and swap), C(suspended) (process IDs by name), C(errors) and C(logs) by daemon,

@@ -17,10 +17,10 @@ description:
 options:
   state:
     description:
-      - V(recorded) writes the record of an unfinished restore on a control plane.
-      - V(queried) reads the record, the node's pod network and, on a control plane, that of the cluster.
+      - V(recorded) writes the record of an unfinished restore on a control plane node.
+      - V(queried) reads the record, the node's pod network and, on a control plane node, that of the cluster.
       - V(reconciled) makes C(kubeadm-config), C(kubelet-config), the published CAs, the state of a CA rotation and the
-        API endpoint match this control plane.
+        API endpoint match this control plane node.
       - V(finished) deletes the record and the copy of the snapshot.
     type: str
     required: true

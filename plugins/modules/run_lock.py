@@ -16,9 +16,9 @@ description:
   - V(held) takes the cluster lock for this C(ansible-playbook) run. If another run holds the lock, the task fails
     within seconds and names that run. One task per run is enough.
   - The lock consists of the C(kube-system/quorum-kubeadm) Lease and a per-user, per-cluster file lock on the
-    controller. The Lease is renewed every 10 seconds and expires after 30. While no API server responds, only the file
-    lock is held, and the Lease is taken as soon as one does. If the API rejects the credentials, the task fails.
-  - A separate process on the controller holds the lock and releases it when the run exits. If that process is killed,
+    Ansible host. The Lease is renewed every 10 seconds and expires after 30. While no API server responds, only the
+    file lock is held, and the Lease is taken as soon as one does. If the API rejects the credentials, the task fails.
+  - A separate process on the Ansible host holds the lock and releases it when the run exits. If that process is killed,
     the Lease expires automatically.
   - From then on, every module in this collection that makes changes first checks that the lock was confirmed within the
     last 25 seconds. If it is not confirmed again within a minute, or another run holds it, the module fails without
@@ -29,28 +29,28 @@ options:
       - V(held) takes the lock.
       - V(host_locked) places a lock file on the task's host for half an hour, which keeps the lock valid without the
         API. Use it in runs that start or stop the API. It fails if another run has locked the host. A file left behind
-        by an earlier run with the same controller, user and cluster is replaced.
+        by an earlier run with the same Ansible host, user and cluster is replaced.
       - V(released) releases the lock before the run exits.
     type: str
     choices: [held, host_locked, released]
     default: held
   endpoints:
     description:
-      - URLs of API servers, tried in this order. The first one identifies the cluster on the controller.
+      - URLs of API servers, tried in this order. The first one identifies the cluster on the Ansible host.
       - Required with V(state=held).
     type: list
     elements: str
     default: []
   kubeconfig:
     description:
-      - The administrator's kubeconfig on the controller, or on the hosts of O(via). The file need not exist yet.
-      - Without it, runs on different controllers cannot detect each other.
+      - The administrator's kubeconfig on the Ansible host, or on the hosts of O(via). The file need not exist yet.
+      - Without it, runs on different Ansible hosts cannot detect each other.
     type: path
     default: ""
   via:
     description:
-      - Control planes that relay the requests, for a controller that cannot reach the API. They are tried in this
-        order, with their connection and become settings from the inventory.
+      - Control plane nodes that relay the requests, for an Ansible host that cannot reach the API. They are tried in
+        this order, with their connection and become settings from the inventory.
     type: list
     elements: str
     default: []
@@ -77,9 +77,9 @@ attributes:
   check_mode:
     details: Takes no lock, but warns when another run has it.
   action:
-    details: Runs on the controller, with V(state=host_locked) also on the host.
+    details: Runs on the Ansible host, with V(state=host_locked) also on the target host.
 notes:
-  - The controller must be a POSIX system. The end of a run is detected immediately on Linux, and within 0.2 seconds
+  - The Ansible host must be a POSIX system. The end of a run is detected immediately on Linux, and within 0.2 seconds
     elsewhere.
 """
 
@@ -101,7 +101,7 @@ held:
   returned: with O(state=held) and O(state=released)
   type: bool
 level:
-  description: The kind of lock, which is V(lease), V(claims) (files on hosts) or V(controller) (only the controller's
+  description: The kind of lock, which is V(lease), V(claims) (files on hosts) or V(controller) (only the Ansible host's
     file lock).
   returned: when it is held
   type: str

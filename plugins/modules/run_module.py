@@ -15,7 +15,7 @@ author:
 description:
   - Ansible selects this action for a module. A task cannot call it directly.
   - Checks the run lock, scales timeouts and translates deprecated names. Runs Kubernetes API modules in process when
-    the task runs on the controller.
+    the task runs on the Ansible host.
 extends_documentation_fragment:
   - quorum.kubeadm.attributes
   - quorum.kubeadm.attributes.controller

@@ -8,20 +8,20 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: snapshot_fetch
-short_description: (Internal) Copy an etcd snapshot from a host to the controller
+short_description: (Internal) Copy an etcd snapshot from a machine to the Ansible host
 version_added: 0.5.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:
   - With C(become), M(ansible.builtin.fetch) holds several copies of the whole file in memory, on the host and on the
-    controller. This module reads it in parts instead. Changes nothing on the host.
+    Ansible host. This module reads it in parts instead. Changes nothing on the machine.
 options:
   src:
     description: Absolute path of the snapshot on the host.
     type: str
     required: true
   dest:
-    description: Path on the controller, in a directory that exists. The file gets mode V(0600).
+    description: Path on the Ansible host, in a directory that exists. The file gets mode V(0600).
     type: str
     required: true
   compress:

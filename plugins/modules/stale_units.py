@@ -39,7 +39,7 @@ attributes:
   check_mode:
     details: Same as M(ansible.builtin.systemd_service).
   action:
-    details: Decides on the controller whether the unit is stale.
+    details: Decides on the Ansible host whether the unit is stale.
 """
 
 EXAMPLES = r"""

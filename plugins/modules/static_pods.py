@@ -8,7 +8,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: static_pods
-short_description: (Internal) Apply kubeadm's static pod manifests on a control plane
+short_description: (Internal) Apply kubeadm's static pod manifests on a control plane node
 version_added: 0.1.0
 description:
   - Compares the manifests in C(/etc/kubernetes/manifests) with those that kubeadm generates from O(config), and
@@ -18,7 +18,8 @@ description:
   - If they do not become healthy, rolls back to the previous manifests and fails with the last lines of the logs. An
     interrupted call is resumed.
   - Adds or preserves the guard of M(quorum.kubeadm.etcd_guard) in the etcd manifest. The guard alone causes no restart.
-  - Performs no safety check. Run M(quorum.kubeadm.etcd_gate) first, to ensure that another control plane keeps serving.
+  - Performs no safety check. Run M(quorum.kubeadm.etcd_gate) first, to ensure that another control plane node keeps
+    serving.
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 options:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: static_pods_hold
-short_description: Stop a control plane's static pods until they are started again
+short_description: Stop a control plane node's static pods until they are started again
 version_added: 0.1.0
 description:
   - To stop a component, moves its manifest to C(/var/lib/quorum-kubeadm/manifests), where the kubelet does not see it,

@@ -13,7 +13,7 @@ version_added: 0.4.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:
-  - Runs C(plugins/plugin_utils/steps/TOPIC/NAME.py) on the controller. That file describes its options and results.
+  - Runs C(plugins/plugin_utils/steps/TOPIC/NAME.py) on the Ansible host. That file describes its options and results.
 options:
   name:
     description: The name of the step.

@@ -15,7 +15,7 @@ author:
 description:
   - Each credential is a token of a dedicated ServiceAccount in the C(quorum-kubeadm-users) namespace, with one role
     binding. Revoking it deletes both.
-  - The token is written to a kubeconfig on the controller, with mode 0600. It is never returned.
+  - The token is written to a kubeconfig on the Ansible host, with mode 0600. It is never returned.
 options:
   action:
     description: What to do. V(issue) creates a new credential every time, and deletes the expired ones.
@@ -80,7 +80,7 @@ credentials:
   type: list
   elements: dict
 path:
-  description: The kubeconfig on the controller.
+  description: The kubeconfig on the Ansible host.
   returned: with O(action=issue)
   type: str
 context:

@@ -13,7 +13,7 @@ version_added: 0.3.0
 author:
   - quorum.kubeadm contributors (@quorum-kubeadm)
 description:
-  - M(quorum.kubeadm.addon_verify) calls this module when the controller has no route to a load balancer's address.
+  - M(quorum.kubeadm.addon_verify) calls this module when the Ansible host has no route to a load balancer's address.
   - Sends C(GET /) without a proxy. Does not fail if there is no response.
 options:
   address:

@@ -176,5 +176,5 @@ def test_the_rules_find_what_they_look_for() -> None:
     assert all(map(ACTION.search, ("Correct kube_addons", "Wait for it", "Look: kubectl get pods", "Add -e nodes=w1")))
     assert SUGGESTED_COMMAND.search("Delete it, then run systemctl daemon-reload")
     steps = {source.text(step) for source, step in next_steps()}
-    assert {"Swap them", "Copy the key to every control plane", "Use another snapshot"} <= steps
+    assert {"Swap them", "Copy the key to every control plane node", "Use another snapshot"} <= steps
     assert not PROSE.search("site never upgrades, and adopt replaces this file")

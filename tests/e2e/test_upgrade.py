@@ -87,7 +87,11 @@ def upgraded(site: QuickStartSite, workload: Workload) -> Upgrade:
 def test_the_upgraded_cluster_passes_verify(site: QuickStartSite, upgraded: Upgrade) -> None:
     run = upgraded.run
     assert run.status == 0, run.end()
-    for planned in (f"Upgrade {UPGRADE_FROM} -> ", "3 control planes and 1 worker to upgrade", "2 of 3 API servers"):
+    for planned in (
+        f"Upgrade {UPGRADE_FROM} -> ",
+        "3 control plane nodes and 1 worker to upgrade",
+        "2 of 3 API servers",
+    ):
         assert planned in run.text
     # The relinked version has the same etcd, so its members keep running.
     upgrades_etcd = release(UPGRADE_FROM).etcd != release(KUBE_VERSION).etcd

@@ -264,7 +264,7 @@ def test_a_later_phase_can_fail(world: World) -> None:
 def test_an_address_without_a_route_fails_unless_a_node_relays(world: World) -> None:
     (row,) = prove(world, BALANCER, client=WebClient(world.fetch_without_route, make_certificate))
     assert row.status == "fail"
-    assert "the controller cannot connect to 192.0.2.201:80" in row.found
+    assert "the Ansible host cannot connect to 192.0.2.201:80" in row.found
     assert "kube_api_via" in row.next_step
 
 

@@ -60,7 +60,7 @@ def test_the_last_api_server_that_a_proxy_knows_is_not_stopped(name: str) -> Non
     scenario = stale_worker("cp1", "cp2", encrypted=name != "enable-encryption")
     refusal = scenario.do(*OPERATIONS[name])
     assert (refusal.status, refusal.steps) == (REFUSED, ())
-    assert "w1: its proxy has missed a change of the control planes, and loses the API when cp3" in refusal.message
+    assert "w1: its proxy has missed a change of the control plane nodes, and loses the API when cp3" in refusal.message
     repair, _rerun = refusal.next_steps[0].alternatives[0]
     assert repair == Playbook("repair_node", nodes="w1")
     passes(scenario, Play("repair_node", nodes="w1"), OPERATIONS[name][-1])

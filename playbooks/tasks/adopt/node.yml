@@ -45,7 +45,7 @@
   ansible.builtin.include_tasks: proxy.yml
   when: inventory_hostname in __cluster.local_proxies
 
-- name: adopt | node | Prepare the control plane
+- name: adopt | node | Prepare the control plane node
   when: inventory_hostname in __cluster.control_planes
   block:
     - name: adopt | node | Write the default audit policy, which is unused until the audit log is enabled

@@ -13,7 +13,7 @@
     etcd_backup_peer_hosts: "{{ __cluster.backups[inventory_hostname].peer_hosts }}"
 
 # Earlier releases copied these archives to the external etcd machines.
-- name: backup | program | Delete the PKI archives of control planes from etcd machines
+- name: backup | program | Delete the PKI archives of control plane nodes from etcd machines
   quorum.kubeadm.etcd_backup:
     state: purged
     archives: >-

@@ -1,5 +1,5 @@
 ---
-- name: cluster | api_host | Read the facts of the control planes
+- name: cluster | api_host | Read the facts of the control plane nodes
   quorum.kubeadm.node_info:
   delegate_to: "{{ __member }}"
   loop: "{{ [] if __api_route.reached else __cluster.control_planes }}"
@@ -11,7 +11,7 @@
   ignore_errors: true # noqa: ignore-errors - without it, run_once ends the play if the host is unreachable
   failed_when: false # one host is enough, and the playbook's plan reports the others
 
-- name: cluster | api_host | Choose a control plane that responds
+- name: cluster | api_host | Choose a control plane node that responds
   quorum.kubeadm.step:
     name: api_host
     args:

@@ -3,7 +3,7 @@
 # Fetches credentials for this run if the controller has none that work.
 #   api_route_hosts   the hosts that get the variable (those of the play)
 #   api_route_creates true if the playbook may create the cluster, and so copies the kubeconfig itself
-- name: cluster | api_route | Check whether the controller reaches the API servers
+- name: cluster | api_route | Check whether the Ansible host reaches the API servers
   quorum.kubeadm.step:
     name: api_route
     args:

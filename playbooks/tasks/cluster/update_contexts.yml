@@ -1,6 +1,6 @@
 ---
 # With local proxies, makes the contexts in the controller's kubeconfig follow the control planes. Connects to no host.
-- name: cluster | update_contexts | Update the contexts of the kubeconfig on the controller
+- name: cluster | update_contexts | Update the contexts of the kubeconfig on the Ansible host
   quorum.kubeadm.kubeconfig:
     dest: "{{ kube_kubeconfig }}"
     servers: "{{ __cluster.client_servers }}"

@@ -13,7 +13,7 @@
           hosts: "{{ __cluster.control_planes + __cluster.etcd_machines }}"
 
     # Delegated, because the play may be limited to a new worker.
-    - name: cluster | version | Read the facts of the control planes and etcd machines
+    - name: cluster | version | Read the facts of the control plane nodes and etcd machines
       quorum.kubeadm.node_info:
       delegate_to: "{{ __member }}"
       loop: "{{ __cluster.control_planes + __cluster.etcd_machines }}"

@@ -1,7 +1,7 @@
 ---
 # Takes one control plane out of service, installs the keys in kube_control_plane_keys, and returns it to service.
 #   __encryption_step   optional: a step of enable_encryption to take instead
-- name: encryption | node | Take the control plane out of service
+- name: encryption | node | Take the control plane node out of service
   ansible.builtin.import_tasks: ../service/leave.yml
   vars:
     service_stops: [api_server]
@@ -17,7 +17,7 @@
   ansible.builtin.include_tasks: restart.yml
   when: __encryption_step is defined
 
-- name: encryption | node | Return the control plane to service
+- name: encryption | node | Return the control plane node to service
   ansible.builtin.import_tasks: ../service/return.yml
   vars:
     service_stops: [api_server]

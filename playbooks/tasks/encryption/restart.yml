@@ -1,7 +1,7 @@
 ---
 # Restarts one API server for enable_encryption.
 #   __encryption_step   decrypting or encrypting
-- name: encryption | restart | Read the key of another control plane
+- name: encryption | restart | Read the key of another control plane node
   ansible.builtin.slurp:
     src: /etc/kubernetes/encryption/config.yaml
   register: __encryption_source

@@ -7,7 +7,7 @@
     tasks_from: inputs
     rolespec_validate: false
 
-- name: renewal | control_plane | Take the control plane out of service
+- name: renewal | control_plane | Take the control plane node out of service
   ansible.builtin.include_tasks: ../service/leave.yml
   vars:
     # The kube_control_plane role prepares etcd for a restart if its certificates change.
@@ -21,14 +21,14 @@
     rolespec_validate: false
 
 # This always runs, because an interrupted run may have left the control plane drained.
-- name: renewal | control_plane | Return the control plane to service
+- name: renewal | control_plane | Return the control plane node to service
   ansible.builtin.include_tasks: ../service/return.yml
   vars:
     service_stops: "{{ ['api_server', 'kubelet'] if renew_drained else ['api_server'] }}"
     # A renewal upgrades nothing, so it expects the running version even if kube_version differs.
     service_version: "{{ __renewal.kubelet_versions[inventory_hostname] | default(kube_version | quorum.kubeadm.as_version) }}"
 
-- name: renewal | control_plane | Copy the kubeconfig to the controller
+- name: renewal | control_plane | Copy the kubeconfig to the Ansible host
   quorum.kubeadm.kubeconfig:
     dest: "{{ kube_kubeconfig }}"
     servers: "{{ __cluster.client_servers }}"

@@ -13,7 +13,7 @@
     rolespec_validate: false
 
 # The administrator's certificate may have expired, too.
-- name: renewal | control_plane_files | Copy the kubeconfig to the controller
+- name: renewal | control_plane_files | Copy the kubeconfig to the Ansible host
   quorum.kubeadm.kubeconfig:
     dest: "{{ kube_kubeconfig }}"
     servers: "{{ __cluster.client_servers }}"

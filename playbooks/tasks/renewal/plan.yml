@@ -1,6 +1,6 @@
 ---
 # Reads the certificates of every host and plans their renewal. Changes nothing.
-- name: renewal | plan | Check the control plane's certificates
+- name: renewal | plan | Check the control plane node's certificates
   ansible.builtin.include_role:
     name: quorum.kubeadm.kube_control_plane
     tasks_from: renewal_check
@@ -81,7 +81,7 @@
   register: __renewal
   run_once: true
 
-- name: renewal | plan | Check that the kubeconfig on the controller may be updated
+- name: renewal | plan | Check that the kubeconfig on the Ansible host may be updated
   quorum.kubeadm.kubeconfig:
     dest: "{{ kube_kubeconfig }}"
     servers: "{{ __cluster.client_servers }}"

@@ -5,7 +5,7 @@
     repairs: "{{ __inputs.repairs }}"
   when: __inputs.repairs | default([]) is truthy
 
-- name: repair | machine | Give the local proxy the current control planes
+- name: repair | machine | Give the local proxy the current control plane nodes
   ansible.builtin.include_tasks: ../cluster/configure_haproxy.yml
   vars:
     # The inventory may already have the port of a planned change. During a CA rotation, the node's own bundle is the right one.

@@ -7,7 +7,7 @@
     __restore_cluster_address: "{{ kube_vip | default(__cluster.control_plane_addresses.values() | min, true) }}"
     __restore_transit: "{{ '~/.ansible/quorum-kubeadm' | expanduser }}/{{ __restore_cluster_address }}-snapshot"
   block:
-    - name: restore | copy_snapshot | Create a private directory on the controller
+    - name: restore | copy_snapshot | Create a private directory on the Ansible host
       ansible.builtin.file:
         path: "{{ __restore_transit }}"
         state: directory
@@ -19,7 +19,7 @@
       run_once: true
       when: not __restore.plan.on_controller
 
-    - name: restore | copy_snapshot | Fetch the snapshot to the controller
+    - name: restore | copy_snapshot | Fetch the snapshot to the Ansible host
       quorum.kubeadm.snapshot_fetch:
         src: "{{ __restore.plan.path }}"
         dest: "{{ __restore_transit }}/snapshot.db"
@@ -41,7 +41,7 @@
           src: "{{ __restore.plan.path if __restore.plan.on_controller else __restore_transit ~ '/snapshot.db' }}"
           dest: "{{ __restore.plan.copy_path }}"
   always:
-    - name: restore | copy_snapshot | Delete the snapshot from the controller
+    - name: restore | copy_snapshot | Delete the snapshot from the Ansible host
       ansible.builtin.file:
         path: "{{ __restore_transit }}"
         state: absent

@@ -1,7 +1,7 @@
 ---
 # The key that encrypts new data stays the same, so an interrupted run does no harm. API servers read the file when
 # they start. A key passes through the controller's memory only if this host has no copy of it.
-- name: restore | keys | Read the keys that only other control planes have
+- name: restore | keys | Read the keys that only other control plane nodes have
   ansible.builtin.slurp:
     src: "{{ __key.source_path }}"
   loop: "{{ __added_keys }}"

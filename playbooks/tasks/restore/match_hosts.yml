@@ -14,7 +14,7 @@
   ignore_unreachable: true
   ignore_errors: true # noqa: ignore-errors - a lost machine must not keep the restore from finishing
 
-- name: restore | match_hosts | Choose the control plane that the cluster must match
+- name: restore | match_hosts | Choose the control plane node that the cluster must match
   quorum.kubeadm.step:
     name: reconcile_plan
     args:

@@ -1,5 +1,5 @@
 ---
-- name: service | check_control_plane | Check that it is safe to stop the control plane
+- name: service | check_control_plane | Check that it is safe to stop the control plane node
   ansible.builtin.import_role:
     name: quorum.kubeadm.kube_control_plane
     tasks_from: gate

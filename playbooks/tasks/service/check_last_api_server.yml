@@ -1,6 +1,6 @@
 ---
 # The quorum that must remain after a removal is checked when the member is removed.
-- name: service | check_last_api_server | Probe the control planes that stay
+- name: service | check_last_api_server | Probe the control plane nodes that stay
   quorum.kubeadm.control_plane_info:
     name: "{{ __service_peer }}"
   loop: "{{ __service.other_control_planes }}"

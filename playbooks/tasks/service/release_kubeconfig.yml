@@ -1,5 +1,5 @@
 ---
-- name: service | release_kubeconfig | Point the controller's kubeconfig at another control plane
+- name: service | release_kubeconfig | Point the Ansible host's kubeconfig at another control plane node
   quorum.kubeadm.kubeconfig:
     dest: "{{ kube_kubeconfig }}"
     servers: "{{ __cluster.client_servers }}"

@@ -72,7 +72,7 @@ def location(value: Any) -> str:
         raise read.NotAllowedError("an https URL or a local path. Download an OCI chart with helm pull first")
     if not read.URL.fullmatch(text) or text.count("/") < 3 or text.endswith("/"):
         raise read.NotAllowedError(
-            "an http or https URL of a file, without credentials or a query, or an absolute path on the controller"
+            "an http or https URL of a file, without credentials or a query, or an absolute path on the Ansible host"
         )
     return text
 

@@ -202,7 +202,7 @@ def _saved(request: VipRequest, changing: Sequence[str]) -> Iterator[Finding]:
             yield fatal(name, CHECK, found, "Keep the VIP as it is now")
         elif request.rollback and saved["backends"] != planes:
             level = fatal if set(planes).isdisjoint(saved["backends"]) else warning
-            found = f"its saved haproxy.cfg is from when the control planes were {', '.join(saved['backends'])}"
+            found = f"its saved haproxy.cfg is from when the control plane nodes were {', '.join(saved['backends'])}"
             yield level(name, CHECK, found, "Keep the VIP as it is now, or correct that file's servers afterwards")
 
 
@@ -246,6 +246,6 @@ def plan_vip(request: VipRequest) -> OperationPlan:
     planes = (one.facts.kubernetes.ca_pem for one in request.cluster.responding if CONTROL_PLANE in one.roles)
     values = {"target": request.target, "ca_pem": next(filter(None, planes), "")}
     if not values["ca_pem"]:
-        step = NextStep(Manual("Make a control plane reachable"), ", ", THEN_RERUN)
-        findings.append(fatal("", CHECK, "no control plane with the cluster's CA could be read", step))
+        step = NextStep(Manual("Make a control plane node reachable"), ", ", THEN_RERUN)
+        findings.append(fatal("", CHECK, "no control plane node with the cluster's CA could be read", step))
     return OperationPlan(findings, list(_lines(request, bridge, final)), groups, values=values).unless_refused()

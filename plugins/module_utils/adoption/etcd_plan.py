@@ -121,7 +121,9 @@ class EtcdConversion:
             yield fatal("", CHECK, found, step)
         planes = {name for name, survey in self.surveys.items() if survey.is_control_plane}
         if not self._unlisted() and set(self.hosts) not in (planes, set(self.machines)):
-            found = f"etcd runs on {host_list(list(self.hosts))}: neither the control planes nor dedicated machines"
+            found = (
+                f"etcd runs on {host_list(list(self.hosts))}: neither the control plane nodes nor dedicated machines"
+            )
             yield fatal("", CHECK, found, "Add or move members with the tool that set them up, one at a time")
 
     def _check_members(self, version: str) -> Iterator[Finding]:
@@ -150,11 +152,11 @@ class EtcdConversion:
         for name, client in self.clients.items():
             if "etcd-servers-overrides" in client:
                 found = "its API server also uses a second etcd, which the playbooks would neither back up nor replace"
-                step = "If it only holds events, remove --etcd-servers-overrides on one control plane at a time"
+                step = "If it only holds events, remove --etcd-servers-overrides on one control plane node at a time"
                 yield fatal(name, CHECK, found, step)
             if not self._unlisted() and sorted(client.get("etcd-servers", "").split(",")) != urls:
                 found = f"its API server uses {client.get('etcd-servers')}, and could lose etcd while a member restarts"
-                step = f"Set --etcd-servers={','.join(urls)} in its manifest, on one control plane at a time"
+                step = f"Set --etcd-servers={','.join(urls)} in its manifest, on one control plane node at a time"
                 yield fatal(name, CHECK, found, step)
 
     def refusals(self, version: str) -> Iterator[Finding]:

@@ -114,7 +114,7 @@ def _survey_control_plane(
         survey.refuse(found, "Restore etcd's manifest, or correct the section etcd of the ConfigMap kubeadm-config")
         return
     for path in plane["missing_keys"]:
-        survey.refuse(f"{path} is missing, but joins and renewals need it", "Copy the key to every control plane")
+        survey.refuse(f"{path} is missing, but joins and renewals need it", "Copy the key to every control plane node")
     survey_stored(survey, stored, plane)
     # The plan checks the version of an etcd on dedicated machines.
     if not survey.etcd or ("member" in survey.etcd and survey.versions["etcd"]):

@@ -134,7 +134,7 @@ def as_kubeadm(survey: Survey, files: Mapping[str, Any]) -> Document:
     converted["static_pods"] = [path for path in files["static_pods"] if path not in PROXY_PODS]
     survey.differs(f"binaries are in {BIN}, and certificates in {SSL}", "adopt")
     for path in sorted(set(files["static_pods"]) & set(PROXY_PODS)):
-        survey.differs(f"{path} stays, and knows only today's control planes", "delete it after change_endpoint")
+        survey.differs(f"{path} stays, and knows only today's control plane nodes", "delete it after change_endpoint")
     if plane:
         plane["running"] = {name: _with_pki(text) for name, text in plane["running"].items()}
         plane["named_files"] = list(map(_with_pki, plane.get("named_files", ())))

@@ -190,7 +190,9 @@ def _check_hosts(request: AdoptionRequest) -> Iterator[Finding]:
         if survey.node not in ("", name):
             yield fatal(name, CHECK, f"it is the node {survey.node}", f"Call it {survey.node}, and set ansible_host")
     if not request.control_planes and not request.unread:
-        yield fatal("", CHECK, "no host is a kubeadm control plane", "List every node of the cluster in the inventory")
+        yield fatal(
+            "", CHECK, "no host is a kubeadm control plane node", "List every node of the cluster in the inventory"
+        )
 
 
 def _check_members(request: AdoptionRequest) -> Iterator[Finding]:
@@ -274,8 +276,8 @@ def _check_control_planes(request: AdoptionRequest) -> Iterator[Finding]:
         survey = request.surveys[name]
         own, address = survey.cluster_variables, first(host_variables(request, name).get("kube_node_ip", ""))
         for variable in sorted(key for key in {*seed, *own} - {PATCHES} if own and seed.get(key) != own.get(key)):
-            found = f"it needs another {variable} than {request.seed.node}, but all control planes share one value"
-            yield fatal(name, CHECK, found, "Give the control planes the same manifests and certificate names")
+            found = f"it needs another {variable} than {request.seed.node}, but all control plane nodes share one value"
+            yield fatal(name, CHECK, found, "Give the control plane nodes the same manifests and certificate names")
         if own and address != survey.cluster["advertise_address"]:
             found = f"its API server advertises {survey.cluster['advertise_address']}, but its Node has {address}"
             yield fatal(name, CHECK, found, "Give the kubelet the API server's address with --node-ip, and restart it")

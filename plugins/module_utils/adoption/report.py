@@ -45,7 +45,7 @@ def _differences(request: AdoptionRequest, name: str) -> Iterator[tuple[str, str
 def _endpoint_steps(request: AdoptionRequest, needed: Collection[str]) -> Iterator[str]:
     if request.proxy_port == request.seed.cluster.get("bind_port"):
         first = f"First set kube_local_proxy_port to {local_proxy.PORT}"
-        yield f"Give the control planes a proxy too, without which none can join or be replaced. {first}"
+        yield f"Give the control plane nodes a proxy too, without which none can join or be replaced. {first}"
     elif request.has_own_endpoint and not request.proxy_port:
         yield "Move the endpoint to a VIP. First set kube_vip and fill kube_lb: see docs/endpoint.md"
     elif "change_endpoint" in needed:
@@ -80,7 +80,9 @@ def inventory_comment(request: AdoptionRequest) -> str:
 def found_lines(request: AdoptionRequest) -> Iterator[str]:
     seed = request.seed
     yield f"Found Kubernetes {seed.versions['kubernetes']} with etcd {seed.versions['etcd']}, set up with {seed.tool}"
-    yield f"  endpoint     {seed.cluster['endpoint']}" + (" (a control plane's address)" * request.has_own_endpoint)
+    yield f"  endpoint     {seed.cluster['endpoint']}" + (
+        " (a control plane node's address)" * request.has_own_endpoint
+    )
     if request.vip_hosts:
         yield f"  VIP          served by keepalived on {host_list(request.vip_hosts)}"
     yield f"  pod network  {', '.join(seed.cluster['pod_networks']) or 'unknown'}"
@@ -104,7 +106,7 @@ def difference_lines(request: AdoptionRequest) -> Iterator[str]:
     if "audit-policy-file" not in request.seed.cluster_variables.get("kube_control_plane_api_server_args", {}):
         rows["there is no audit log", ENABLE_AUDIT] = []
     if _is_encrypted(request):
-        rows["the encryption configuration stays, and backups and new control planes get it", MANAGE_KEYS] = []
+        rows["the encryption configuration stays, and backups and new control plane nodes get it", MANAGE_KEYS] = []
     else:
         rows["Secrets are not encrypted at rest", "enable_encryption"] = []
     rows |= {row: [] for row in ON_THE_CLUSTER}
@@ -123,7 +125,10 @@ def _later_steps(request: AdoptionRequest) -> Iterator[tuple[str, Playbook]]:
     yield from ((text, Playbook("change_endpoint")) for text in _endpoint_steps(request, needed))
     yield from _vip_steps(request)
     if len(request.control_planes) < QUORUM:
-        yield "Grow to three control planes. First add them to kube_control_plane", Playbook("add_nodes", nodes="NAMES")
+        yield (
+            "Grow to three control plane nodes. First add them to kube_control_plane",
+            Playbook("add_nodes", nodes="NAMES"),
+        )
     for playbook, text in (
         ("renew_certificates", "Add the missing names to the API certificates"),
         ("rolling_restart", "Apply the remaining flags and etcd's patch release"),
@@ -181,7 +186,7 @@ def kubeadm_lines(request: AdoptionRequest) -> Iterator[str]:
     if series:
         yield f"Upgrade with kubeadm to {series[-1]} first, through each minor version: {', '.join(series)}."
         yield "For each, switch the package repository to that version, and use its latest patch release as VERSION:"
-        yield "  on the first control plane:  install kubeadm VERSION; kubeadm upgrade apply vVERSION"
+        yield "  on the first control plane node:  install kubeadm VERSION; kubeadm upgrade apply vVERSION"
         yield "  on every other node:         install kubeadm VERSION; kubeadm upgrade node"
         yield "  then on one node at a time:  kubectl drain NODE --ignore-daemonsets; install kubelet VERSION;"
         yield "                               systemctl daemon-reload; systemctl restart kubelet; kubectl uncordon NODE"

@@ -210,7 +210,9 @@ def _survey_files(survey: Survey, manifests: Mapping[str, Any]) -> None:
     if files := sorted(named - {""}):
         survey.cluster_variables[ARCHIVED] = [*ALWAYS_ARCHIVED, *files]
     for path in manifests.get("sockets", ()):
-        found = f"the API server uses the socket {path}, which only a static pod would bring to a new control plane"
+        found = (
+            f"the API server uses the socket {path}, which only a static pod would bring to a new control plane node"
+        )
         survey.differs(found, "install its plugin there before the join")
 
 
@@ -222,7 +224,7 @@ def survey_other_pods(survey: Survey, paths: Sequence[str], copies: Sequence[Sec
             survey.refuse(refused[path].found, refused[path].next_step())
         elif survey.is_control_plane:
             found = (
-                f"{path} stays. A new control plane gets it and its files with its own name and address, "
+                f"{path} stays. A new control plane node gets it and its files with its own name and address, "
                 "but with the same interface names, priority and backends. Backups lack them"
             )
             survey.differs(found, f"to define them, set {components.HOST_FILES}")

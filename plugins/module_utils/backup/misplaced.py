@@ -65,9 +65,9 @@ def purge(host: Host, config: BackupConfig, held: Collection[str], *, check_mode
                 os.unlink(host.real(path))
         except OSError as exc:
             raise CommandError(
-                "A control plane's PKI archive cannot be deleted from this etcd machine",
+                "A control plane node's PKI archive cannot be deleted from this etcd machine",
                 where=path,
                 found=str(exc),
-                next_step="Delete it manually. A control plane has a copy",
+                next_step="Delete it manually. A control plane node has a copy",
             ) from exc
     return deleted, kept

@@ -117,7 +117,7 @@ def queried(io: BackupIo, params: Mapping[str, Any], *, check_mode: bool) -> dic
 
 def only_copies_warning(paths: Sequence[str]) -> str:
     return (
-        f"Not deleted, because no control plane in this run has a copy: {misplaced_text(paths)}. "
+        f"Not deleted, because no control plane node in this run has a copy: {misplaced_text(paths)}. "
         "Next: Move these archives to a safe place, or delete them"
     )
 

@@ -135,7 +135,11 @@ def _dates(
     if not certificate.is_readable:
         return
     if parse_time(certificate.not_before) > limits.now:
-        yield FAIL, f"is not valid before {certificate.not_before}", "correct the clocks of the host and the controller"
+        yield (
+            FAIL,
+            f"is not valid before {certificate.not_before}",
+            "correct the clocks of this machine and the Ansible host",
+        )
     if certificate.kind == CA:
         yield from _ca_dates(certificate, host_certificates, limits)
     else:

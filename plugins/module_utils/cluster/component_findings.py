@@ -49,7 +49,7 @@ def component_findings(host: str, settings: ControlPlaneSettings, *, applies: bo
         yield Finding(host, CHECK, level, problem.found, problem.next_step)
     for path in settings.running.missing_paths:
         step = NextStep(
-            "Create it on every control plane",
+            "Create it on every control plane node",
             OR,
             ", or ",
             SetVariable("kube_control_plane_volumes").saying(

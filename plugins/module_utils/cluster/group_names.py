@@ -124,7 +124,7 @@ def no_hosts_error(
     unreadable: why the inventory file cannot be read. reason: why a cluster may have no such hosts.
     """
     if "localhost" in names:
-        found = f"--limit {limit} excludes the controller, on which this playbook runs"
+        found = f"--limit {limit} excludes the Ansible host, on which this playbook runs"
         return InputError("Nothing was done", found=found, next_step="Run the same command without --limit")
     # Ansible may have parsed the first line of an unreadable file as a host name.
     if unreadable or not groups.get("all"):

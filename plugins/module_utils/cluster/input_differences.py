@@ -28,7 +28,7 @@ from .setting_documents import API, MANAGER, SECTIONS
 ENCRYPTION_FLAG = "encryption-provider-config"
 # In the API server's certificate, the cluster's DNS domain follows this prefix.
 SERVICE_NAME = "kubernetes.default.svc."
-ON_CONTROL_PLANES, ON_MACHINES = "on the control planes", "on dedicated machines"
+ON_CONTROL_PLANES, ON_MACHINES = "on the control plane nodes", "on dedicated machines"
 
 # The variable that selects each provider's transport.
 TRANSPORTS = {

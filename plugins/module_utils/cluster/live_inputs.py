@@ -73,7 +73,7 @@ INPUTS = (
     LiveInput(
         ("kube_node_ip", "kube_api_bind_port"),
         differences.own_address,
-        instead="The load balancers and the control plane's own kubeconfigs connect to the API server there",
+        instead="The load balancers and the control plane node's own kubeconfigs connect to the API server there",
         fixed=True,
     ),
     LiveInput(

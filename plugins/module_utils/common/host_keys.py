@@ -41,13 +41,13 @@ def host_key_step(problem: str) -> NextStep:
     if changed := DESCRIBED_CHANGE.search(problem):
         return NextStep(
             Manual("Make sure that the machine was reinstalled, because an attacker would also have another key"),
-            ". Remove the old key on the controller: ",
+            ". Remove the old key on the Ansible host: ",
             Shell(changed[1], CONTROLLER),
             "; ",
             _accept(changed[2]),
         )
     unknown = DESCRIBED_UNKNOWN.search(problem)
-    return NextStep("On the controller, ", _accept(unknown[1] or "ADDRESS")) if unknown else NextStep()
+    return NextStep("On the Ansible host, ", _accept(unknown[1] or "ADDRESS")) if unknown else NextStep()
 
 
 def _accept(quoted_name: str) -> NextStep:

@@ -147,6 +147,6 @@ def check_ingress(facts: IngressFacts, prober: str, nodes: Sequence[str]) -> lis
         rows.append(Row("ingress", facts.service, "fail", "no other node can take the address over", step))
     if prober in nodes:
         found = "is a node, where kube-proxy answers for the address locally, so a failover would go unnoticed"
-        step = "Run the drill on a controller outside the cluster that reaches the API and the ingress address"
+        step = "Run the drill on an Ansible host outside the cluster that reaches the API and the ingress address"
         rows.append(Row("prober", prober, "fail", found, step))
     return rows

@@ -14,7 +14,7 @@ from ..common.report_rows import Row, counted, names
 from .catalog import PARTITION
 from .partition_rules import Partition
 
-OTHER_TARGET = NextStep("Choose another control plane: ", Rerun(nodes="NAME"))
+OTHER_TARGET = NextStep("Choose another control plane node: ", Rerun(nodes="NAME"))
 
 
 @dataclass(frozen=True)
@@ -60,7 +60,7 @@ def target_refusals(host: str, facts: PartitionFacts) -> list[Row]:
         found = "holds the VIP, and would keep attracting clients that it cannot serve"
         rows.append(Row(PARTITION, host, "fail", found, OTHER_TARGET))
     if not network.ssh_port or network.ssh_client in network.addresses:
-        found = "is not reached over SSH from another machine, so the controller could be cut off too"
+        found = "is not reached over SSH from another machine, so the Ansible host could be cut off too"
         rows.append(Row(PARTITION, host, "fail", found, OTHER_TARGET))
     if network.nft_problem:
         step = NextStep("Check that nftables is installed and works: ", Shell("nft list tables", host))

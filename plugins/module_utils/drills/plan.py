@@ -97,7 +97,7 @@ def parse_drill(name: str, host: str, seconds: int, hosts: Mapping[str, Sequence
         )
     known = list(hosts.get(drill.role) or ())
     if not known or (host and host not in known):
-        kind = drill.role.replace("_", " ")
+        kind = "control plane node" if drill.role == CONTROL_PLANE else drill.role.replace("_", " ")
         raise InputError(
             f"{host[:80]} is not a {kind}" if known else f"The inventory has no {kind}",
             where="nodes" if known else "drill",
@@ -188,7 +188,7 @@ def without_vip(plan: DrillPlan, proxy_url: str, proxies: Sequence[str], api_url
     probers = [name for name in survivors if name in proxies]
     if probers:
         return replace(plan, prober=plan.prober if plan.prober in probers else probers[0], server=proxy_url)
-    found = "tries the API servers in turn, because no other control plane runs a proxy"
+    found = "tries the API servers in turn, because no other control plane node runs a proxy"
     row = Row("prober", plan.prober, "warn", found, "The workers' proxies may fail over faster or more slowly")
     return replace(plan, server=",".join(api_urls.values()), rows=(*plan.rows, row))
 
@@ -207,7 +207,7 @@ def _permission(request: DrillRequest) -> list[Row]:
 def plan_text(plan: DrillPlan) -> list[str]:
     """Format the plan that is printed above the checks."""
     roles = f" ({', '.join(plan.roles)})" if plan.roles else ""
-    expected, prober = plan.expected, "this controller" if plan.prober == LOCALHOST else plan.prober
+    expected, prober = plan.expected, "the Ansible host" if plan.prober == LOCALHOST else plan.prober
     prober += f", through {plan.server}" if plan.server else ""
     web = [f"and requests through an Ingress to two replicas, one of them on {plan.host}"] if plan.ingress else []
     return [

@@ -59,7 +59,7 @@ class EnablingHost:
         others = sorted(set(saved) - {API})
         if others or API not in {**saved, **active}:
             raise RefusedError(
-                "Another operation on this control plane is unfinished",
+                "Another operation on this control plane node is unfinished",
                 where="/etc/kubernetes/manifests",
                 found=f"saved manifests of {', '.join(others)}" if others else f"no manifest of {API}",
                 next_step=NextStep(Manual("Finish the upgrade, restart or restore by running its playbook again")),
@@ -99,10 +99,10 @@ class EnablingHost:
         own = self.config()
         if own and source and set(own.keys) != set(source.keys):
             raise RefusedError(
-                "Another control plane has different encryption keys",
+                "Another control plane node has different encryption keys",
                 where=self.path,
                 found=", ".join(own.secrets),
-                next_step="Compare the files of all control planes. Keep the keys that the values in etcd need",
+                next_step="Compare the files of all control plane nodes. Keep the keys that the values in etcd need",
             )
         config = own or source or parse(load_yaml(new_configuration(secrets.token_bytes)), self.path)
         if not self.check_mode:

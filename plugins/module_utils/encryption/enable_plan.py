@@ -56,7 +56,7 @@ class EnablePlan:
         lines = [f"create the key on {self.donor}"] if self.makes else []
         if self.decrypt:
             lines.append(f"let every API server decrypt: {', '.join(self.decrypt)}, one at a time")
-        lines.append("make sure that kubeadm-config has the settings, for control planes that join later")
+        lines.append("make sure that kubeadm-config has the settings, for control plane nodes that join later")
         if self.encrypt:
             lines.append(f"encrypt new writes: {', '.join(self.encrypt)}, one at a time")
         return [*lines, "rewrite every Secret that is not encrypted, and check the result in etcd"]
@@ -80,7 +80,7 @@ def _require_same_keys(servers: Sequence[ServerEncryption]) -> None:
     holders = [server for server in servers if server.keys]
     if len({(frozenset(server.keys), server.other_settings) for server in holders}) > 1:
         raise RefusedError(
-            "The control planes have different encryption configurations",
+            "The control plane nodes have different encryption configurations",
             where=ENCRYPTION_CONFIG,
             found="; ".join(
                 f"{server.name}: {' '.join(f'{key.name} ({key.mark[:6]})' for key in server.keys)}"

@@ -40,7 +40,7 @@ def read_config(path: str, *, enabling: bool = False) -> EncryptionConfig:
             where=path,
             found=exc.strerror or type(exc).__name__,
             next_step=NextStep(
-                "Restore it from another control plane or from a backup. Secrets cannot be read without its keys",
+                "Restore it from another control plane node or from a backup. Secrets cannot be read without its keys",
                 OR,
                 ". If the cluster was created without encryption, run ",
                 Playbook("enable_encryption"),

@@ -135,7 +135,7 @@ def _find_donor(order: Sequence[ApiServerKeys], add: Sequence[str], needed: set[
         return add[0]
     complete = [server.name for server in order if needed <= _names(server.file)]
     if add and not complete:
-        raise _refused_error("No control plane has all the keys in use", order)
+        raise _refused_error("No control plane node has all the keys in use", order)
     return (complete or [""])[0]
 
 
@@ -148,7 +148,7 @@ def _require_comparable(servers: Sequence[ApiServerKeys]) -> None:
     """The configurations may differ only in their keys, and a name must refer to the same key everywhere."""
     if len({server.other_settings for server in servers}) > 1:
         raise _refused_error(
-            "The encryption configurations of the control planes differ in more than their keys", servers
+            "The encryption configurations of the control plane nodes differ in more than their keys", servers
         )
     marks: dict[str, set[str]] = {}
     for server in servers:
@@ -198,7 +198,7 @@ def require_unused(stored: Mapping[str, int], examples: Sequence[str], new: str)
 def _refused_error(what: str, servers: Sequence[ApiServerKeys]) -> RefusedError:
     return RefusedError(
         what,
-        where="/etc/kubernetes/encryption/config.yaml on the control planes",
+        where="/etc/kubernetes/encryption/config.yaml on the control plane nodes",
         found="; ".join(f"{server.name}: {describe_keys(server)}" for server in servers),
         next_step="Compare the files. The first key encrypts, all of them decrypt. Never drop a key that etcd needs",
     )

@@ -97,7 +97,7 @@ def check_health(facts: EndpointFacts) -> Iterator[Finding]:
             )
         elif not machine.has_ca_key:
             found = "it has no /etc/kubernetes/pki/ca.key to sign a new certificate"
-            yield fatal(machine.name, CHECK, found, "Copy the file from another control plane")
+            yield fatal(machine.name, CHECK, found, "Copy the file from another control plane node")
 
 
 def check_kubeconfigs(facts: EndpointFacts, restarted: Sequence[str]) -> Iterator[Finding]:
@@ -107,7 +107,7 @@ def check_kubeconfigs(facts: EndpointFacts, restarted: Sequence[str]) -> Iterato
                 found = f"/etc/kubernetes/{name} does not have exactly one server"
                 yield fatal(machine.name, CHECK, found, "Remove the clusters that kubeadm did not write")
             elif name in COMPONENT_CONFS and not machine.uses_own_api(name):
-                step = "Set its server to this control plane's own API server, and restart that static pod"
+                step = "Set its server to this control plane node's own API server, and restart that static pod"
                 yield fatal(machine.name, CHECK, f"/etc/kubernetes/{name} connects to {server}", step)
         if machine.name in restarted and machine.kubelet_outdated:
             found = f"restarting its kubelet would apply other changes without a drain: {machine.kubelet_outdated}"
@@ -163,7 +163,7 @@ def check_references(facts: EndpointFacts, request: EndpointRequest, change: End
         for name, addresses in machine.resolved.items():
             if old in addresses and old != new:
                 step = NextStep(
-                    Manual(f"Point {name} to {new or 'the control planes'}"), ", and ", Wait("its TTL has passed")
+                    Manual(f"Point {name} to {new or 'the control plane nodes'}"), ", and ", Wait("its TTL has passed")
                 )
                 yield fatal(machine.name, CHECK, f"it still resolves {name} to {old}", step)
     for reference in facts.references[:REFERENCES_SHOWN]:
@@ -197,7 +197,7 @@ def check_clients(facts: EndpointFacts, request: EndpointRequest, change: Endpoi
     ]
     clients += [one for machine in facts.leaving for one in machine.clients]
     seen = [(names.get(one["client"], one["client"]), one["active"]) for one in clients]
-    yield from _report_clients(request, seen, old, target.server or "the control planes")
+    yield from _report_clients(request, seen, old, target.server or "the control plane nodes")
     if not previous.vrid and not facts.leaving:
         found = f"the clients of {old} are unknown, because kube_lb does not serve it"
         yield warning("", "client", found, "Check its load balancer's connections before you remove it")

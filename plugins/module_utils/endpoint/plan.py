@@ -162,7 +162,7 @@ class _Work:
         if {cluster.stored, cluster.cluster_info} != {target.node_server} or not is_stored:
             yield "Update kubeadm-config and cluster-info, for nodes that join later"
         if self.admins:
-            yield f"Update admin.conf on {host_list(self.admins)}, and the kubeconfig on the controller"
+            yield f"Update admin.conf on {host_list(self.admins)}, and the kubeconfig on the Ansible host"
         if self.kubelets:
             yield f"Restart the kubelets, without a drain: {host_list(self.kubelets)}"
         if cluster.kube_proxy not in ("", *target.node_servers) or cluster.restart_due:
@@ -216,7 +216,7 @@ def _last_steps(work: _Work) -> Iterator[str]:
     """The steps whose result no fact shows."""
     target, previous = work.change.target, work.change.previous
     if target.proxy_port and target.server != previous.server and not work.admins:
-        yield "Update the kubeconfig on the controller"
+        yield "Update the kubeconfig on the Ansible host"
     if bool(target.proxy_port) != bool(previous.proxy_port):
         yield "Remove the eviction guard" if target.proxy_port else "Install the eviction guard, unless it is disabled"
 

@@ -94,7 +94,7 @@ def _extra(given: Mapping[str, Any]) -> dict[str, str]:
     if not METRICS.fullmatch(flags.get("listen-metrics-urls", "http://127.0.0.1:2381")):
         patch = SetVariable("kube_control_plane_patches").saying("add the flag with kube_control_plane_patches")
         step = NextStep("Use http://0.0.0.0:2381", OR, ". For each host's own address, ", patch)
-        raise invalid(VARIABLE, "listen-metrics-urls must serve 127.0.0.1:2381, and fit every control plane", step)
+        raise invalid(VARIABLE, "listen-metrics-urls must serve 127.0.0.1:2381, and fit every control plane node", step)
     gates = flags.get("feature-gates")
     if gates is not None and CORRUPTION_GATE not in gates:
         # The flag replaces kubeadm's, which keeps a corrupt member from starting.

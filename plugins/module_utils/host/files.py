@@ -163,7 +163,7 @@ class Files:
             found = f"exit status {answer.code}: {output}"
             source = "the variables that the file is generated from"
             if spec.origin:
-                source = f"{spec.origin} on the controller"
+                source = f"{spec.origin} on the Ansible host"
             raise CommandError(what, where=spec.path, found=found, next_step=f"Correct {source}")
 
     def apply(self, plan: FilePlan) -> None:

@@ -77,7 +77,7 @@ def evict_pod(api: KubeApi, pod: Pod, grace: int | None) -> str:
         status=response.status,
         where=api.endpoint,
         found=message,
-        next_step="Use the admin.conf of a control plane, and check the log of the API server",
+        next_step="Use the admin.conf of a control plane node, and check the log of the API server",
     )
 
 

@@ -20,7 +20,7 @@ NONCE_BYTES = 12
 # A joining control plane needs at least these entries.
 REQUIRED_ENTRIES = ("ca.crt", "front-proxy-ca.crt", "sa.key", "sa.pub")
 UPLOAD_AGAIN = NextStep(
-    "Upload the certificates again on a control plane: ", Shell("kubeadm init phase upload-certs --upload-certs")
+    "Upload the certificates again on a control plane node: ", Shell("kubeadm init phase upload-certs --upload-certs")
 )
 
 _KEY = re.compile(r"[0-9a-fA-F]{64}")

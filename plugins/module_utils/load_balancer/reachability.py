@@ -25,14 +25,14 @@ VIP_ADVICE = NextStep(
     ),
 )
 OWN_ADVICE = NextStep(
-    "Check that your load balancer forwards this port to the first control plane, and that it "
+    "Check that your load balancer forwards this port to the first control plane node, and that it "
     "accepts connections from this machine. Then run ",
     Playbook("site"),
     " again",
 )
 PROXY_ADVICE = NextStep(
-    "Check that this machine can connect to kube_api_bind_port on the control planes. HAProxy logs why their checks "
-    "fail: ",
+    "Check that this machine can connect to kube_api_bind_port on the control plane nodes. HAProxy logs why "
+    "their checks fail: ",
     Shell("journalctl -u haproxy"),
     ". Then run ",
     Playbook("site"),

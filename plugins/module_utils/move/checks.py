@@ -119,7 +119,7 @@ def check_cluster(request: MoveRequest, facts: MoveFacts, *, is_down: bool) -> I
     """is_down: whether the node has lost its address, or an interrupted run has stopped it."""
     name, layout = request.name, facts.layout
     if facts.nodes is None and not (is_down and layout.control_planes == [name]):
-        step = "Repair it first. If control planes have lost their addresses, give them their old ones again"
+        step = "Repair it first. If control plane nodes have lost their addresses, give them their old ones again"
         yield fatal("", CHECK, "the API does not respond", step)
     elif facts.nodes is not None and name not in facts.nodes:
         register = Manual("Restart its kubelet, so that it registers again", name)
@@ -143,7 +143,7 @@ def check_control_plane(request: MoveRequest, facts: MoveFacts, *, is_down: bool
     name, layout = request.name, facts.layout
     is_alone = layout.control_planes == [name]
     if is_alone and not is_down and not request.allow_downtime:
-        found = "it is the only control plane, so the API is unavailable while it restarts"
+        found = "it is the only control plane node, so the API is unavailable while it restarts"
         yield fatal(name, CHECK, found, NextStep("To accept that, add ", Rerun(allow_downtime=True)))
     elif not layout.external_etcd and not (is_alone and is_down):
         for reason in _etcd_problems(request, facts, is_down=is_down):

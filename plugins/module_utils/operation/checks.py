@@ -41,7 +41,7 @@ from .snapshot import ClusterSnapshot, Machine
 
 AGAIN = THEN_RERUN
 # How many machines of each role keep the API available while one of them is down.
-REDUNDANT = {CONTROL_PLANE: (2, "control plane"), ETCD: (3, "etcd member"), LOAD_BALANCER: (2, "load balancer")}
+REDUNDANT = {CONTROL_PLANE: (2, "control plane node"), ETCD: (3, "etcd member"), LOAD_BALANCER: (2, "load balancer")}
 
 Snapshot = ClusterSnapshot[Machine]
 
@@ -286,7 +286,9 @@ def check_evictions(
     staying = [machine for machine in snapshot.having(CONTROL_PLANE) if LOAD_BALANCER not in machine.roles]
     if staying and all(eviction_guard.is_missing(machine.report) for machine in staying):
         level = warning if balancers[0] in unfinished else fatal
-        found = f"no control plane runs the eviction guard, so the workers' pods would be evicted during the {noun}"
+        found = (
+            f"no control plane node runs the eviction guard, so the workers' pods would be evicted during the {noun}"
+        )
         step: str = NextStep("Install it first: ", Playbook("site"))
         if not snapshot.wants_eviction_guard:
             level, step = warning, "Nothing: the inventory turns the guard off"

@@ -70,7 +70,7 @@ def _needed_servers(snapshot: Snapshot, machine: Machine, outages: Sequence[set[
 
 def _finding(hosts: Sequence[str], needed: str, *, is_read: bool, allow_downtime: bool | None) -> Finding:
     if is_read:
-        found = f"its proxy has missed a change of the control planes, and loses the API when {needed} stops"
+        found = f"its proxy has missed a change of the control plane nodes, and loses the API when {needed} stops"
         # site would refuse an inventory that already has the new version, address or setting of this run.
         step = NextStep("Update the proxy: ", Playbook("repair_node", nodes=",".join(hosts)), ", ", THEN_RERUN)
     else:

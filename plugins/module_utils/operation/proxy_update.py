@@ -30,8 +30,8 @@ def missed_proxies(names: Iterable[str]) -> list[Finding]:
     if not (hosts := host_list(names)):
         return []
     found = (
-        "this run cannot update its proxy, which keeps the previous control planes. Once none of them is left, the "
-        "node cannot reach the API"
+        "this run cannot update its proxy, which keeps the previous control plane nodes. Once none of them is left, "
+        "the node cannot reach the API"
     )
     return [warning(hosts, CHECK, found, NextStep("When it is back, update its proxy: ", Playbook("site")))]
 

@@ -33,7 +33,7 @@ LATER = {
 # The group of each wave, and what the plan calls its machines.
 WAVES = {
     "kube_shutdown_worker": "workers and monitors",
-    "kube_shutdown_control_plane": "control planes",
+    "kube_shutdown_control_plane": "control plane nodes",
     "kube_shutdown_etcd": "etcd machines",
     "kube_shutdown_load_balancer": "load balancers",
 }

@@ -41,7 +41,7 @@ def _missing(cluster: PoweredCluster) -> Iterator[Finding]:
 def _clock(machine: PoweredMachine, cluster: PoweredCluster) -> Iterator[Finding]:
     epoch = machine.facts.epoch
     if epoch is not None and abs(epoch - cluster.now.timestamp()) > CLOCK_SECONDS:
-        found = f"its clock differs from the controller's by {abs(epoch - cluster.now.timestamp()) / 3600:.0f} hours"
+        found = f"its clock differs from the Ansible host's by {abs(epoch - cluster.now.timestamp()) / 3600:.0f} hours"
         yield fatal(machine.name, "clock", found, NextStep("Set the clock, ", AGAIN))
 
 

@@ -61,7 +61,7 @@ def check_addons(raw: Mapping[str, Any], context: PreflightContext) -> Iterator[
     if homeless:
         step = NextStep(
             AddHost("NAME", "kube_node").saying("Add workers to kube_node"),
-            ", or add the control planes if they should also run workloads",
+            ", or add the control plane nodes if they should also run workloads",
         )
         yield fatal("", CHECK, f"no node can run the pods of {', '.join(homeless)}", step)
     for one in addons:

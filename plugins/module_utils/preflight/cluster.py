@@ -108,9 +108,8 @@ def control_plane_count(context: PreflightContext) -> Iterator[Finding]:
     is_stacked = context.plan.etcd.topology != EXTERNAL or bool(set(names) & set(context.inputs.names(ETCD)))
     is_growing = context.plan.state == NEW or JOIN_CONTROL_PLANE in context.plan.hosts.values()
     if len(names) % 2 == 0 and names and is_stacked:
-        found = (
-            f"{len(names)} control planes tolerate the loss of {(len(names) - 1) // 2}, the same as {len(names) - 1}"
-        )
+        tolerated = (len(names) - 1) // 2
+        found = f"{len(names)} control plane nodes tolerate the loss of {tolerated}, the same as {len(names) - 1}"
         level = FATAL if is_growing and not context.inputs.rules.allow_even else WARNING
         yield Finding(
             "",
@@ -123,7 +122,7 @@ def control_plane_count(context: PreflightContext) -> Iterator[Finding]:
         yield warning(
             "",
             "control-planes",
-            f"{names[0]} is the only control plane, so it is a single point of failure",
+            f"{names[0]} is the only control plane node, so it is a single point of failure",
             AddHost("NAME", "kube_control_plane").saying("Put three hosts in kube_control_plane"),
         )
 
@@ -135,7 +134,7 @@ def api_via(context: PreflightContext) -> Iterator[Finding]:
             "",
             "input",
             f"kube_api_via is {via!r}, which is not in the inventory",
-            "Use a control plane or localhost",
+            "Use a control plane node or localhost",
         )
 
 
@@ -200,13 +199,13 @@ def unknown_version(context: PreflightContext) -> Iterator[Finding]:
         and any(context.plan.joins(name) for name in context.plan.hosts)
     ):
         found = (
-            "cannot determine the running Kubernetes version: this run includes no control plane, and the "
+            "cannot determine the running Kubernetes version: this run includes no control plane node, and the "
             "kubeconfig is not usable"
         )
         step = NextStep(
             SetVariable("kube_version").saying("Make sure that kube_version is the running version"),
             OR,
-            ", or add a control plane to --limit",
+            ", or add a control plane node to --limit",
         )
         yield warning("", "version", found, step)
 
@@ -268,7 +267,7 @@ def etcd_versions(context: PreflightContext) -> Iterator[Finding]:
 
 def empty_groups(context: PreflightContext) -> Iterator[Finding]:
     if not context.inputs.names(WORKER):
-        step = "Add workers to it, or add the control planes if they should also run workloads"
+        step = "Add workers to it, or add the control plane nodes if they should also run workloads"
         yield warning("", "workers", "kube_node is empty", step)
 
 
@@ -325,9 +324,10 @@ def known_ca(context: PreflightContext) -> Iterator[Finding]:
     joining = [name for name in context.plan.hosts if context.plan.joins(name)]
     if context.plan.state == EXISTING and joining and not context.plan.ca_pem:
         found = (
-            "the cluster CA is unknown: no control plane in this run is responding, and there is no usable kubeconfig"
+            "the cluster CA is unknown: no control plane node in this run is responding, "
+            "and there is no usable kubeconfig"
         )
-        step = "Check the API servers, add a control plane to --limit, or restore the kubeconfig"
+        step = "Check the API servers, add a control plane node to --limit, or restore the kubeconfig"
         yield fatal(joining[0], "authority", found, step)
 
 

@@ -43,12 +43,12 @@ def single_machine(context: PreflightContext) -> Iterator[Finding]:
         step = "Set both to the same port: without a load balancer, clients connect directly to the API server"
         yield fatal(name, "endpoint", found, step)
     elif name and len(inputs.names(CONTROL_PLANE)) > 1:
-        found = f"the endpoint {inputs.vip_host} is this host, so the other control planes cannot stand in for it"
+        found = f"the endpoint {inputs.vip_host} is this host, so the other control plane nodes cannot stand in for it"
         yield warning(name, "endpoint", found, MOVE_ENDPOINT)
     elif name and inputs.vip and context.plan.joins(name):
-        found = f"the cluster endpoint is this host's address {inputs.vip}, so no other control plane can join yet"
+        found = f"the cluster endpoint is this host's address {inputs.vip}, so no other control plane node can join yet"
         step = NextStep(
-            "No action needed if one control plane is enough",
+            "No action needed if one control plane node is enough",
             OR,
             ". ",
             AddHost("HOST", "kube_lb").saying("Otherwise also add the host to kube_lb"),
@@ -120,7 +120,7 @@ def previous_endpoint(context: PreflightContext) -> Iterator[Finding]:
     stored = [node.settings.running.cluster for _host, node in context.joined_control_planes() if node.settings]
     names = [mapping(cluster.get("apiServer")).get("certSANs") or () for cluster in stored if cluster]
     if second and names and second not in names[0] and JOIN_CONTROL_PLANE in context.plan.hosts.values():
-        found = f"a new control plane would get no certificate for {second}, which the load balancers still serve"
+        found = f"a new control plane node would get no certificate for {second}, which the load balancers still serve"
         change_again = Playbook("change_endpoint")
         yield fatal(
             "",

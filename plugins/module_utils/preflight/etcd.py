@@ -34,7 +34,7 @@ def groups(context: PreflightContext) -> Iterator[Finding]:
             "",
             "groups",
             found,
-            "Remove the etcd group to run etcd on the control planes, or remove these hosts from it",
+            "Remove the etcd group to run etcd on the control plane nodes, or remove these hosts from it",
         )
     for name in sorted(set(members) & set(context.inputs.names(WORKER)) - set(planes)):
         yield fatal(name, "groups", "the host is in both etcd and kube_node", "Use a dedicated machine for etcd")

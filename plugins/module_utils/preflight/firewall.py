@@ -311,7 +311,7 @@ def _controller(context: PreflightContext, firewalls: Iterable[_Firewall]) -> It
         need = pt.Need("tcp", (port, port), (address,))
         verdict = evaluate(opened, [need], replace(found.target, pods=()))
         if verdict.closed:
-            text = f"its firewall blocks this controller ({address}) from reaching the API on port {port}"
+            text = f"its firewall blocks the Ansible host ({address}) from reaching the API on port {port}"
             step = allow_step(verdict)
             if all(chain.lasting for chain in found.chains) and not verdict.overruled:
                 add = SetVariable("kube_host_firewall_clients").saying(f"Add {address} to kube_host_firewall_clients")

@@ -95,7 +95,9 @@ def _control_plane_size(context: PreflightContext, host: str, node: NodeInfo) ->
             continue
         if size < least:
             level = WARNING if is_ignored and least <= kubeadm_least else context.severity(host)
-            yield Finding(host, check, level, f"the host has {size} {unit}, but a control plane needs {least}", step)
+            yield Finding(
+                host, check, level, f"the host has {size} {unit}, but a control plane node needs {least}", step
+            )
         elif size < kubeadm_least and not is_ignored and context.plan.joins(host):
             found = f"the host has {size} {unit}, but kubeadm requires {kubeadm_least}"
             yield fatal(host, check, found, NextStep(step, OR, ", or ", context.ignoring(host, kubeadm_check)))
@@ -227,9 +229,9 @@ def clock(context: PreflightContext) -> Iterator[Finding]:
         yield fatal(skew.host, "clock", skew.found, host_rules.SYNCHRONIZE)
     offset = host_rules.least_difference(clocks[host_rules.reference_clock(clocks)], (0.0, 0.0))
     if abs(offset) > CONTROLLER_SKEW:
-        found = f"the hosts' clocks are {abs(offset):.0f} s {'ahead of' if offset > 0 else 'behind'} this controller's"
+        found = f"the hosts' clocks are {abs(offset):.0f} s {'ahead of' if offset > 0 else 'behind'} the Ansible host's"
         yield warning(
-            "", "clock", found, "Correct the controller's clock, because join tokens are only valid for a few minutes"
+            "", "clock", found, "Correct the Ansible host's clock, because join tokens are only valid for a few minutes"
         )
 
 

@@ -97,7 +97,9 @@ def joining_control_planes(context: PreflightContext) -> Iterator[Finding]:
         step = NextStep(Manual("Take it out of the inventory for now"), ". ", step, " and run ", SWITCH)
     for name, action in context.plan.hosts.items():
         if action == JOIN_CONTROL_PLANE:
-            found = f"a control plane needs a proxy to join, but its port {inputs.bind_port} is also the API server's"
+            found = (
+                f"a control plane node needs a proxy to join, but its port {inputs.bind_port} is also the API server's"
+            )
             yield fatal(name, "port", found, step)
 
 
@@ -147,7 +149,7 @@ def unknown_ca(context: PreflightContext) -> Iterator[Finding]:
     if context.plan.state == EXISTING and context.plan.seed and not context.plan.ca_pem:
         for name in context.plan.proxies.outdated:
             found = "its local proxy is outdated, but this run does not know the cluster's CA"
-            yield fatal(name, "limit", found, "Add a running control plane to --limit")
+            yield fatal(name, "limit", found, "Add a running control plane node to --limit")
 
 
 def endpoint_name(context: PreflightContext) -> Iterator[Finding]:
@@ -161,8 +163,8 @@ def endpoint_name(context: PreflightContext) -> Iterator[Finding]:
         found = f"{ENDPOINT} uses port {port}, but the API servers listen on {inputs.bind_port}"
         yield fatal("", "endpoint", found, NextStep(SetVariable(ENDPOINT, name).saying("Omit the port"), OR, balancer))
     elif problems := list(_record_problems(context)):
-        step = NextStep(Manual("Give the name one DNS record for each control plane"), OR, balancer)
-        yield warning("", "endpoint", f"on the controller, {name} {' and '.join(problems)}", step)
+        step = NextStep(Manual("Give the name one DNS record for each control plane node"), OR, balancer)
+        yield warning("", "endpoint", f"on the Ansible host, {name} {' and '.join(problems)}", step)
 
 
 def _record_problems(context: PreflightContext) -> Iterator[str]:
@@ -182,7 +184,7 @@ def _record_problems(context: PreflightContext) -> Iterator[str]:
     elif missing := [name for name, addresses in owned.items() if addresses.isdisjoint(resolved)]:
         yield f"has no address of {', '.join(missing)}"
     if stale := sorted(resolved.difference(*owned.values())):
-        yield f"resolves to {', '.join(stale)}, which no control plane has"
+        yield f"resolves to {', '.join(stale)}, which no control plane node has"
 
 
 CHECKS: tuple[Check, ...] = (

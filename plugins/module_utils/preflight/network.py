@@ -112,13 +112,13 @@ def node_addresses(context: PreflightContext) -> Iterator[Finding]:
             continue
         if host.node_ip == str(context.inputs.vip) and host.name != own_endpoint(context):
             step: str = SetVariable("kube_vip").saying(
-                "Choose an unused address for kube_vip. Only a single control plane without kube_lb can use its "
+                "Choose an unused address for kube_vip. Only a single control plane node without kube_lb can use its "
                 "node address"
             )
             if context.is_joined(host.name):
                 step = NextStep(
                     "Remove the other hosts from kube_control_plane and kube_lb: this endpoint allows only one "
-                    "control plane",
+                    "control plane node",
                     OR,
                     ". ",
                     MOVE_ENDPOINT,

@@ -157,7 +157,8 @@ def local_proxies(context: PreflightContext) -> Iterator[Finding]:
             yield fatal(host.name, "endpoint", found, step)
         elif context.is_joined(host.name) and is_local(node.kubernetes.kubelet_server):
             found = (
-                "its kubelet reaches the API through a proxy on the node, which does not learn of new control planes"
+                "its kubelet reaches the API through a proxy on the node, "
+                "which does not learn of new control plane nodes"
             )
             yield warning(host.name, "endpoint", found, step)
 

@@ -70,7 +70,7 @@ def choose_source(nodes: Mapping[str, RestoredNode], candidates: Sequence[str]) 
         name: nodes[name].problem or "it has no API server" if name in nodes else "not reachable" for name in candidates
     }
     start = NextStep(
-        "Start the control planes (", Shell("systemctl start containerd kubelet", candidates[0]), "), ", THEN_RERUN
+        "Start the control plane nodes (", Shell("systemctl start containerd kubelet", candidates[0]), "), ", THEN_RERUN
     )
     raise RefusedError(
         "No API server responds, so the cluster's objects cannot be compared with the hosts",

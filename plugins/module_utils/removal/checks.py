@@ -93,13 +93,13 @@ def _api_via(request: RemovalRequest) -> Iterator[Finding]:
             request.api_via,
             "input",
             found,
-            NextStep(SetVariable("kube_api_via", "localhost"), " or to another control plane"),
+            NextStep(SetVariable("kube_api_via", "localhost"), " or to another control plane node"),
         )
 
 
 def _last_api_step(request: RemovalRequest) -> NextStep:
     """Only an operator who removes every control plane may want to remove the cluster."""
-    add = NextStep("Add a control plane first: ", ADD)
+    add = NextStep("Add a control plane node first: ", ADD)
     if silent := request.staying(CONTROL_PLANE):
         repair = Manual(f"Repair the API server on {', '.join(silent)}, or make it reachable", silent[0])
         return NextStep(repair, ", ", AGAIN, OR, ". ", add)
@@ -120,15 +120,15 @@ def _control_planes(request: RemovalRequest) -> Iterator[Finding]:
         found = f"no API server responds except on {names}, and a cluster needs at least one"
         yield fatal("", "control-planes", found, _last_api_step(request))
     elif len(left) == 1 and not request.replacement:
-        found = f"without {names}, {left[0]} is the only control plane: if it fails, the API is down"
-        yield warning("", "control-planes", found, NextStep("Add control planes until there are three: ", ADD))
+        found = f"without {names}, {left[0]} is the only control plane node: if it fails, the API is down"
+        yield warning("", "control-planes", found, NextStep("Add control plane nodes until there are three: ", ADD))
 
 
 def _only_control_plane(request: RemovalRequest) -> Iterator[Finding]:
     """The join is planned without the old machine, so it would find no cluster, and might create a second one."""
     new, is_last = request.replacement, request.leaving(CONTROL_PLANE) and not request.staying(CONTROL_PLANE)
     if is_last and joins_first(request) and new not in request.cluster.live_apis:
-        found = f"it is the only control plane, so {new} must join before it can be replaced"
+        found = f"it is the only control plane node, so {new} must join before it can be replaced"
         step = NextStep("Run ", Playbook("add_nodes", nodes=new, kube_preflight_allow_even=True), ", ", AGAIN)
         yield fatal(request.names[0], "control-planes", found, step)
 
@@ -144,8 +144,10 @@ def _load_balancers(request: RemovalRequest) -> Iterator[Finding]:
         yield fatal("", "load-balancers", found, NextStep("Add or repair another one first, ", AGAIN))
     if leaving or request.leaving(CONTROL_PLANE):
         if staying and request.staying(CONTROL_PLANE) and not request.ca_pem and not request.replacement:
-            found = "the load balancers need the cluster's CA, and no remaining control plane with it could be read"
-            yield fatal("", "load-balancers", found, NextStep("Make a remaining control plane reachable, ", AGAIN))
+            found = (
+                "the load balancers need the cluster's CA, and no remaining control plane node with it could be read"
+            )
+            yield fatal("", "load-balancers", found, NextStep("Make a remaining control plane node reachable, ", AGAIN))
         for name in (name for name in silent if name not in request.due):
             found = "its HAProxy does not respond, so its configuration will not be updated"
             step = NextStep("Repair it, then write its configuration: ", Playbook("site"))
@@ -252,7 +254,7 @@ def _can_run(request: RemovalRequest, name: str) -> bool:
 
 def _unreachable(request: RemovalRequest) -> Iterator[Finding]:
     if not reachable_hosts(request) and not joins_first(request):
-        step = NextStep("Make a remaining control plane reachable, ", AGAIN)
+        step = NextStep("Make a remaining control plane node reachable, ", AGAIN)
         yield fatal("", "unreachable", "Ansible cannot log in to any remaining machine", step)
     for name, host in sorted(request.cluster.hosts.items()):
         if name in request.due:
@@ -321,7 +323,7 @@ def _endpoint(request: RemovalRequest) -> Iterator[Finding]:
             yield fatal(machine.name, "endpoint", found, NextStep(MOVE_ENDPOINT, ", ", AGAIN))
         else:
             remove = Playbook("remove_node", nodes=machine.name).saying("remove this one")
-            redirect = Manual("Point the endpoint's name or address at another control plane")
+            redirect = Manual("Point the endpoint's name or address at another control plane node")
             level = FATAL if request.replacement else WARNING
             yield Finding(
                 machine.name, "endpoint", level, found, NextStep(redirect, ", and ", remove, ". ", MOVE_ENDPOINT)

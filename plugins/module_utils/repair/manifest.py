@@ -114,7 +114,8 @@ def _refuse_unfinished(host: Host, pods: StaticPodHost, component: str) -> None:
             "The controller manager has special settings during a CA rotation",
             where=paths.CA_ROTATION,
             found="a rotation is unfinished",
-            next_step="Copy kube-controller-manager.yaml from another control plane, or undo the last change to it",
+            next_step="Copy kube-controller-manager.yaml from another control plane node, "
+            "or undo the last change to it",
         )
     if component in (ETCD, API) and component in pods.saved_manifests():
         raise RefusedError(

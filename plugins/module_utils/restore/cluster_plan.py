@@ -24,16 +24,16 @@ from .revisions import revision_problems
 from .summary import OLD_TOKENS
 
 ARCHIVE = "the PKI archive"
-FIND_IN_BACKUPS = "Use the PKI archive that a control plane made at the time of the snapshot"
+FIND_IN_BACKUPS = "Use the PKI archive that a control plane node made at the time of the snapshot"
 NOT_RESTORED = "The cluster cannot be restored; nothing was changed"
 RESUMED = (
     "This snapshot has already been restored, so this run only finishes the restore. To discard what was written "
     "since, use restore_etcd."
 )
 DURING_ROTATION = (
-    "The PKI archive was taken during a CA rotation. The restored control planes trust only the keys that were signing "
-    "then, and the rotation does not continue. Other nodes keep their files: remove and rejoin each of them, because "
-    "it may still trust the other CA or have a certificate from it."
+    "The PKI archive was taken during a CA rotation. The restored control plane nodes trust only the keys that were "
+    "signing then, and the rotation does not continue. Other nodes keep their files: remove and rejoin each of them, "
+    "because it may still trust the other CA or have a certificate from it."
 )
 
 
@@ -130,7 +130,7 @@ def _require_confirmation(
     confirmation, machines = f"lost-{','.join(planes)}", [host.name for host in etcd_machines(hosts)]
     if request.confirmation != confirmation:
         raise RefusedError(
-            f"This replaces the control planes {', '.join(planes)}"
+            f"This replaces the control plane nodes {', '.join(planes)}"
             + (f" and the etcd members {', '.join(machines)}" if machines else "")
             + ", and everything written after the snapshot is lost. Nothing was changed",
             found=". WARNING: ".join(["the snapshot and the PKI archive passed their checks", *warnings]),

@@ -24,7 +24,7 @@ SHUT_OUT = "the snapshot was taken while a leaked admin.conf was shut out, so it
 READMIT = NextStep(
     f"Prefer another backup: {SHUT_OUT}. With this one, kubeadm init fails. Run ",
     Shell(f"kubectl --kubeconfig {SUPER_ADMIN_CONF} set subject clusterrolebinding {ADMINS} --group {ADMINS}"),
-    " on that control plane, ",
+    " on that control plane node, ",
     THEN_RERUN,
     ". That admits the leaked file too, so replace the keys afterwards: ",
     Playbook("rotate_ca", rotate_mode="leak"),

@@ -20,7 +20,7 @@ from ..host.shared_keys import key_mark
 
 SECRETBOX = "secretbox:"
 FIND_ON_HOSTS = (
-    "Take encryption/config.yaml from the PKI archive of the same backup, and copy it to a control plane as "
+    "Take encryption/config.yaml from the PKI archive of the same backup, and copy it to a control plane node as "
     "/etc/kubernetes/encryption/retired-backup.yaml, mode 0600"
 )
 

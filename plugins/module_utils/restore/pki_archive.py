@@ -40,8 +40,8 @@ RETIRED_KEYS = re.compile(r"encryption/retired-[-\w.]+\.yaml", re.ASCII)
 MAX_FILE_BYTES = 1 << 20
 USE_MATCHING_ARCHIVE = "Use the archive that was made together with the snapshot"
 USE_CONTROL_PLANE_ARCHIVE = (
-    "Use the archive of a control plane, pki-CLUSTER-HOST-TIME.pki.tar.gz. With an external etcd, the archive next to "
-    "the snapshot has only etcd's PKI"
+    "Use the archive of a control plane node, pki-CLUSTER-HOST-TIME.pki.tar.gz. With an external etcd, the archive "
+    "next to the snapshot has only etcd's PKI"
 )
 
 

@@ -80,7 +80,7 @@ def majority_problems(hosts: Sequence[EtcdHost], voters: Sequence[str]) -> list[
                 f"{len(startable)} of {size} voters still have their data ({', '.join(startable)}), and {need} "
                 "are a majority, so nothing is lost. Start etcd on these hosts: ",
                 Shell("systemctl start kubelet"),
-                " on control planes, ",
+                " on control plane nodes, ",
                 Shell("systemctl start etcd"),
                 " on external etcd machines",
             )
@@ -167,7 +167,7 @@ def _no_survivor(hosts: Sequence[EtcdHost], request: RecoverRequest) -> str:
         "no host has etcd data that can be used. Recover from a snapshot: ",
         Rerun(snapshot="PATH"),
         OR,
-        ". If all control planes are lost: ",
+        ". If all control plane nodes are lost: ",
         Playbook("restore_cluster", snapshot="PATH", pki_archive="PATH"),
     )
 

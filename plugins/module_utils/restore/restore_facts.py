@@ -154,7 +154,7 @@ def required_confirmation(ids: Sequence[str], revision: int, request: RestoreReq
 
 
 def source_name(source: RestoreHost) -> str:
-    return "the controller" if source.name == CONTROLLER else source.name
+    return "the Ansible host" if source.name == CONTROLLER else source.name
 
 
 def data_loss(hosts: Sequence[RestoreHost], source: RestoreHost, foreign: str, now: float) -> list[str]:
@@ -179,7 +179,7 @@ def data_loss(hosts: Sequence[RestoreHost], source: RestoreHost, foreign: str, n
 def describe_restore_host(host: RestoreHost, now: float) -> str:
     stopped = f"; stopped by an earlier run: {', '.join(host.stopped)}" if host.stopped else ""
     if host.reachable and not host.etcd_host:
-        return f"{host.name}: a control plane without etcd{stopped}"
+        return f"{host.name}: a control plane node without etcd{stopped}"
     if not host.reachable or host.etcd.get("damage") or not host.etcd.get("cluster_id"):
         return describe_host(host, now) + stopped
     runs = "etcd is running" if host.etcd.get("runs") else "etcd is not running"

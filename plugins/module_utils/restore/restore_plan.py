@@ -108,7 +108,8 @@ def host_problems(hosts: Sequence[RestoreHost], request: RestoreRequest) -> list
     if not any(host.can_run_etcd for host in hosts) and not unread_hosts(hosts, request.lost):
         problems.append(
             NextStep(
-                "no host has an etcd that can be started. If all control planes are lost, restore the whole cluster: ",
+                "no host has an etcd that can be started. "
+                "If all control plane nodes are lost, restore the whole cluster: ",
                 Playbook("restore_cluster", snapshot="PATH", pki_archive="PATH"),
             )
         )

@@ -71,7 +71,7 @@ def clock_problems(hosts: Sequence[EtcdHost], now: float) -> list[str]:
         for host in far
     )
     return [
-        f"the controller's clock says {describe_time(now)}, which is {found}. etcd's new revision is derived from it "
+        f"the Ansible host's clock says {describe_time(now)}, which is {found}. etcd's new revision is derived from it "
         "and can never be lowered. Correct the clock that is wrong (timedatectl)"
     ]
 

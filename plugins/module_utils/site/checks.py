@@ -47,7 +47,7 @@ def _is_used(facts: KubernetesFacts) -> bool:
 def dead_cluster_step(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: Evidence) -> NextStep:
     """Offer only what fits the evidence. A host that could not be read may still run the cluster."""
     start = Shell("systemctl start containerd kubelet")
-    step = NextStep("Start it (", start, " on its control planes), ", THEN_RERUN)
+    step = NextStep("Start it (", start, " on its control plane nodes), ", THEN_RERUN)
     planes = [nodes[name].kubernetes for name in inputs.names(CONTROL_PLANE) if name in nodes]
     has_control_plane = any(map(_is_used, planes))
     has_quorum = any(node.etcd and node.etcd.linearizable for node in nodes.values())
@@ -60,7 +60,7 @@ def dead_cluster_step(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidenc
         return step
     if not has_control_plane:
         restore = Playbook("restore_cluster", snapshot="PATH", pki_archive="PATH")
-        step = NextStep(step, OR, ". If all control planes are lost: ", restore)
+        step = NextStep(step, OR, ". If all control plane nodes are lost: ", restore)
     reset = Playbook("reset", nodes="NAME,NAME", confirm="KUBE_CLUSTER_NAME")
     return NextStep(step, OR, ". If it is not needed: ", reset)
 
@@ -78,10 +78,10 @@ def _used_machine_step(name: str, facts: KubernetesFacts) -> str:
 def _old_cluster_step() -> NextStep:
     """For a cluster that responds, but not on the machines that the inventory lists."""
     return NextStep(
-        Manual("If the cluster is still needed, put the addresses of its control planes back into the inventory"),
+        Manual("If the cluster is still needed, put the addresses of its control plane nodes back into the inventory"),
         OR,
         ". To give it up, ",
-        Manual("power off its control planes so that they never return"),
+        Manual("power off its control plane nodes so that they never return"),
         ", ",
         THEN_RERUN,
         OR,
@@ -106,7 +106,7 @@ def check_resumed_restore(inputs: SiteInputs, evidence: Evidence) -> list[Findin
     if not (inputs.rules.restore_ca and evidence.api.unlisted):
         return []
     found = f"the old cluster has returned: an API server responds at {names(sorted(evidence.api.unlisted))}"
-    step = NextStep(Manual("Power off the old control planes so that they never return"), ", ", THEN_RERUN)
+    step = NextStep(Manual("Power off the old control plane nodes so that they never return"), ", ", THEN_RERUN)
     return [fatal("", "restore", found, step)]
 
 
@@ -121,7 +121,7 @@ def check_restore(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence: E
     first, responds = inputs.rules.restores, _check_api(evidence)
     findings = list(responds)
     if first not in inputs.names(CONTROL_PLANE) or first not in nodes:
-        found = "the restore has to start on this host, but it is not a reachable control plane"
+        found = "the restore has to start on this host, but it is not a reachable control plane node"
         return [
             *findings,
             fatal(

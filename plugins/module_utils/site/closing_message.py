@@ -118,7 +118,8 @@ def _access_lines(access: Access) -> list[str]:
     if access.other_contexts:
         choices = " or ".join(map(shlex.quote, access.other_contexts[:2]))
         lines.append(
-            f"This uses one control plane. If that dies, run any playbook, such as status, or add --context {choices}"
+            "This uses one control plane node. "
+            f"If that dies, run any playbook, such as status, or add --context {choices}"
         )
     if not access.is_direct:
         lines.append(f"This run did not reach the API directly, so that may need a tunnel. This works {where}:")

@@ -243,8 +243,8 @@ def plan_stacked_etcd(
         fatal(
             name,
             "etcd-remove",
-            "etcd runs on the control planes",
-            NextStep("Remove the control plane with ", Playbook("remove_node", nodes="NAME")),
+            "etcd runs on the control plane nodes",
+            NextStep("Remove the control plane node with ", Playbook("remove_node", nodes="NAME")),
         )
         for name in inputs.etcd_remove
     ]

@@ -94,7 +94,7 @@ def worker_action(host: HostInputs, node: NodeInfo) -> tuple[str, list[Finding]]
     if (facts.marker and facts.marker not in RESTARTS) or (facts.bootstrap_conf and not facts.has_kubelet_conf):
         return JOIN_WORKER, _unfinished(host, facts)
     if facts.runs_api or "etcd" in facts.manifests:
-        found = f"it is in kube_node but runs static pods of a control plane: {', '.join(sorted(facts.manifests))}"
+        found = f"it is in kube_node but runs static pods of a control plane node: {', '.join(sorted(facts.manifests))}"
         step = NextStep(
             AddHost(host.name, "kube_control_plane").saying("Put it into kube_control_plane"),
             OR,

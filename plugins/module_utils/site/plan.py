@@ -241,7 +241,7 @@ def _vip_fault(inputs: SiteInputs, evidence: Evidence, *, joins: bool) -> Findin
     found = (
         f"nothing responds at the VIP {host_port(inputs.vip_host, inputs.api_port)}, but the API servers of {live} work"
     )
-    step = "Nothing for this run, which uses the control planes' own addresses"
+    step = "Nothing for this run, which uses the control plane nodes' own addresses"
     if joins and not inputs.local_proxy_port:
         step += ", and configures haproxy and keepalived before hosts join through the VIP"
     return warning("", "vip", found, f"{step}. Then check haproxy and keepalived on {balancers}")
@@ -256,7 +256,9 @@ def _unknown_cluster(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], evidence
     if THE_VIP in evidence.api.routes:
         other_cluster = SetVariable("kube_vip").saying("choose another kube_vip")
     step = NextStep(
-        AddHost("NAME", "kube_control_plane").saying("Put a control plane of that cluster into kube_control_plane"),
+        AddHost("NAME", "kube_control_plane").saying(
+            "Put a control plane node of that cluster into kube_control_plane"
+        ),
         OR,
         ", or ",
         other_cluster,

@@ -29,7 +29,7 @@ class BundleReceiver:
         self.host = host
         self.dest = check_path(dest)
         self.text = manifest
-        self.bundle: Bundle = parse_bundle(manifest, "the manifest from the controller")
+        self.bundle: Bundle = parse_bundle(manifest, "the manifest from the Ansible host")
         self.cache = FileCache(host, BUNDLE_STATE)
 
     def needed(self, roles: list[str]) -> dict[str, tuple[str, int]]:

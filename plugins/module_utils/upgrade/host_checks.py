@@ -174,7 +174,7 @@ def _certificate(host: str, path: str, pem: str, now: datetime, *, renews: bool)
         yield fatal(host, "certificate", text, _renewal(path, authority))
     elif start > now:
         text = f"{path}: the {kind} is not valid before {format_minute(start)}, and it is {format_minute(now)}"
-        yield fatal(host, "certificate", text, "Correct the clocks of the host and of the controller")
+        yield fatal(host, "certificate", text, "Correct the clocks of this machine and of the Ansible host")
     elif end - now < soon:
         text = f"{path}: the {kind} expires on {format_minute(end)}, in {(end - now).days} days"
         is_renewed = renews and not authority and path != KUBELET_CLIENT

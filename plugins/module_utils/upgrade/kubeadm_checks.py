@@ -150,8 +150,8 @@ def check_other_nodes(cluster: Mapping[str, Any], inventory: Collection[str], ve
 def _left_behind(node: Mapping[str, Any], kubelet: Version, target: Version) -> str:
     if node.get("role") == CONTROL_PLANE:
         if kubelet != target:
-            return f"kubeadm upgrades CoreDNS and kube-proxy only when all control planes run {target}"
-        return "" if node.get("ready") else "it is a control plane that is not Ready"
+            return f"kubeadm upgrades CoreDNS and kube-proxy only when all control plane nodes run {target}"
+        return "" if node.get("ready") else "it is a control plane node that is not Ready"
     verdict = skew.kubelet_with_api(kubelet, target)
     return "" if verdict.allowed or not node.get("ready") else verdict.reason
 

@@ -197,7 +197,7 @@ def _workers_too_early(control_planes: Collection[str], options: RollOptions) ->
     if options.nodes is None:
         step: str = SetVariable("roll_only").saying("Add kube_control_plane to roll_only")
         return fatal(host_list(control_planes), "pools", f"roll_only {reason}", step)
-    step = NextStep("Upgrade the control planes first: ", Rerun(nodes=",".join(sorted(control_planes))))
+    step = NextStep("Upgrade the control plane nodes first: ", Rerun(nodes=",".join(sorted(control_planes))))
     return fatal(host_list(control_planes), "skew", f"the selection {reason}", step)
 
 

@@ -165,7 +165,9 @@ class _UpgradePlanner:
     def lines(self) -> list[str | PlanTable]:
         order, operation = self.order, self.operation
         title = operation.title(", ".join(self.running) or "unknown", self.target)
-        nodes = f"{counted(len(order.control_planes), 'control plane')} and {counted(len(order.workers), 'worker')}"
+        nodes = (
+            f"{counted(len(order.control_planes), 'control plane node')} and {counted(len(order.workers), 'worker')}"
+        )
         rows = [[step.node, step.before or "-", step.after or "-", step.does, step.left or "-"] for step in order.steps]
         lines: list[str | PlanTable] = [
             f"{title}: {nodes} to {operation.NOUN}, {len(order.done)} {operation.UNTOUCHED}, "

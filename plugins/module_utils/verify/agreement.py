@@ -22,7 +22,7 @@ SIGNERS = ("kube-apiserver", "kube-controller-manager")
 REJECTS_TOKENS = "the API servers reject each other's service account tokens"
 # For each set of files: the effect of a difference, and the components that read them.
 SHARED: dict[tuple[str, ...], tuple[str, tuple[str, ...]]] = {
-    files.CLUSTER_CA: ("the control planes do not trust the same clients", SIGNERS),
+    files.CLUSTER_CA: ("the control plane nodes do not trust the same clients", SIGNERS),
     files.FRONT_PROXY_CA: ("requests to aggregated APIs can be rejected", SIGNERS),
     files.ETCD_CA: ("etcd's members and clients can reject each other", ("etcd", "kube-apiserver")),
     files.SERVICE_ACCOUNTS: (REJECTS_TOKENS, SIGNERS),
@@ -88,7 +88,7 @@ def merge_keys_step(host: str) -> NextStep:
     name = posixpath.basename(files.ENCRYPTION_KEYS)
     return NextStep(
         f"Do not overwrite it, because Secrets may be encrypted with a key that only {host} has. ",
-        Manual(f"List all keys, in the same order, in {name} on every control plane"),
+        Manual(f"List all keys, in the same order, in {name} on every control plane node"),
         ", then run ",
         Playbook("rolling_restart", restart_pods="kube-apiserver"),
     )

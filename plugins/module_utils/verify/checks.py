@@ -164,7 +164,7 @@ def check_api_servers(servers: Sequence[ReadyzResponse], vip: ReadyzResponse | N
         rows.append(_api_row(server, server.found, step))
     fine = any(server.status == 200 for server in servers)
     if vip is not None and fine and vip.status != 200 and _is_only_for_nodes(vip):
-        step = NextStep("To test it from a node, ", SetVariable("kube_api_via"), " to a control plane")
+        step = NextStep("To test it from a node, ", SetVariable("kube_api_via"), " to a control plane node")
         rows.append(Row("api", vip.subject, "warn", f"{vip.url} was not tested from here: {vip.found}", step))
     elif vip is not None:
         found = (

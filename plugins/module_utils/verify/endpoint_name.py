@@ -18,7 +18,7 @@ def check_endpoint_name(
     name: str, responses: Mapping[str, ReadyzResponse], control_planes: Mapping[str, str]
 ) -> list[Row]:
     """responses: to a request for this name at each of its addresses. control_planes: their addresses, by name."""
-    step = NextStep(Manual(f"Point {name} at the address of every control plane, and at no other"))
+    step = NextStep(Manual(f"Point {name} at the address of every control plane node, and at no other"))
     if not responses:
         return [Row(CHECK, name, "warn", "does not resolve on the host that runs this check", step)]
     broken = {address: response.found for address, response in responses.items() if response.status != 200}

@@ -56,7 +56,7 @@ def _failures(errors: Mapping[tuple[str, str], str], servers: Collection[str]) -
     for (server, node), error in errors.items():
         if all((other, node) in errors for other in servers):
             rows["", node] = _row(
-                node, "the API server cannot reach the kubelet", error, f"the control planes to {node}"
+                node, "the API server cannot reach the kubelet", error, f"the control plane nodes to {node}"
             )
         else:
             nodes = names(name for other, name in errors if other == server)

@@ -16,7 +16,7 @@ from .checks import SHORT_PATIENCE_SECONDS
 CSRS = f"{PATH}?fieldSelector=spec.signerName%3D{SIGNER.replace('/', '%2F')}"
 APPROVE = NextStep("Run ", Playbook("approve_serving_certificates"))
 AWAIT_TIMER = NextStep(APPROVE, ", unless the renewal timer is enabled and approves it tonight")
-SIGN = "Check the log of kube-controller-manager, which signs it, and the CA key on that control plane"
+SIGN = "Check the log of kube-controller-manager, which signs it, and the CA key on that control plane node"
 
 
 def check_serving_certificates(

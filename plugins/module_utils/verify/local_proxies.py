@@ -67,7 +67,7 @@ def _check_setup(name: str, node: Facts, control_planes: Mapping[str, str]) -> R
         return suspect(CHECK, name, "HAProxy is not configured as this node's proxy", step)
     configured = {server: split_endpoint(endpoint)[0] for server, endpoint in config["backends"].items()}
     if stale := _differences(configured, control_planes):
-        found = f"it has missed a change of the control planes: HAProxy {stale}"
+        found = f"it has missed a change of the control plane nodes: HAProxy {stale}"
         return Row(CHECK, name, "fail", found, NextStep("Run ", _site(name)))
     state = str(mapping(node["units"].get("haproxy")).get("active") or "unknown").replace("unknown", "not installed")
     if state not in RUNNING:
@@ -85,7 +85,7 @@ def _check_process(name: str, servers: Mapping[str, RunningServer], control_plan
         found = f"HAProxy has not loaded its configuration: it {stale}"
         return Row(CHECK, name, "fail", found, NextStep(f"On {name}: ", Shell(RELOAD_HAPROXY, name)))
     if not any(state.up for state in servers.values()):
-        network = Manual(f"Check the routes and firewalls from {name} to the control planes", name)
+        network = Manual(f"Check the routes and firewalls from {name} to the control plane nodes", name)
         step = NextStep(network, OR, ". If the CA has changed, run ", _site(name))
         return Row(CHECK, name, "fail", f"HAProxy has {NO_API_SERVER} in service", step)
     return None

@@ -127,6 +127,6 @@ def check_zones(nodes: Sequence[Node], expected_cluster: ExpectedCluster) -> lis
     if len(zones) < 2 or not labelled:
         return []
     if len(labelled) == 1 and all(zones.values()):
-        step = "Spread the control planes over several zones, since an outage of this zone stops the cluster"
-        return [Row("zones", names(sorted(zones)), "warn", f"all control planes are in {labelled[0]}", step)]
+        step = "Spread the control plane nodes over several zones, since an outage of this zone stops the cluster"
+        return [Row("zones", names(sorted(zones)), "warn", f"all control plane nodes are in {labelled[0]}", step)]
     return [Row("zones", names(sorted(zones)), "ok", f"spread over {names(labelled)}")]

@@ -25,7 +25,7 @@ BUDGET_SECONDS = 10.0
 # Reading a single object goes through authentication, authorization and etcd.
 PATH = f"{NAMESPACES}/kube-system"
 PULLS = "events?fieldSelector=reason%3DPulling"
-API_STEP = "Check the CPU of the control planes, etcd's disk latency, and the network path to this endpoint"
+API_STEP = "Check the CPU of the control plane nodes, etcd's disk latency, and the network path to this endpoint"
 PODS_STEP = NextStep("Check the CPU and disk load of this node, and its pod network: ", Shell("journalctl -u kubelet"))
 
 

@@ -210,5 +210,5 @@ class NetworkTests:
             return test.failure(f"the lookup of {test.host} on {node} did not finish: {found}")
         path = replace(test, subject=f"{API_SERVER} -> {node}")
         if test.check != LARGE_PACKETS:
-            path = replace(path, check="pod network", step=_no_route(f"the control planes and {node}"))
+            path = replace(path, check="pod network", step=_no_route(f"the control plane nodes and {node}"))
         return path.failure(f"{POD_UNREACHABLE}, so connections from {node} were not tested: {found}")

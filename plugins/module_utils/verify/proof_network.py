@@ -34,7 +34,7 @@ NO_ROUTE = NextStep(
     OR,
     ". If a firewall keeps this machine from it, ",
     SetVariable("kube_api_via"),
-    " to a control plane, which then sends the request",
+    " to a control plane node, which then sends the request",
 )
 NO_HOST_PORT = NextStep(
     "Check that the pod network implements hostPort, and that the node's firewall forwards the port to its pods"
@@ -61,7 +61,7 @@ class WebClient:
         self, request: WebRequest, body: str, step: str, *, redirect: bool = False, no_connection: str = ""
     ) -> Obstacle | None:
         """redirect: also accept a redirect to HTTPS. no_connection: the next step if nothing accepts the request."""
-        response, source = self.fetch(request), "the controller"
+        response, source = self.fetch(request), "the Ansible host"
         on_node = False
         if not response.connected and self.fetch_on_node:
             response, source, on_node = self.fetch_on_node(request), self.node, True
@@ -75,7 +75,7 @@ class WebClient:
             return Obstacle(f"{target} did not return the probe pod's response: {found}", step, CONTROLLER_SECONDS)
         if on_node:
             found = (
-                f"it responds on {self.node}, but was not checked from outside: the controller cannot reach {target}"
+                f"it responds on {self.node}, but was not checked from outside: the Ansible host cannot reach {target}"
             )
             return Obstacle(
                 found, NextStep("To check it, run ", Playbook("verify"), " on a machine that can"), 0, "warn"
@@ -152,7 +152,7 @@ class _Route:
             step = NextStep(
                 "Install it next to ansible-core: ", Shell("python3 -m pip install cryptography", CONTROLLER)
             )
-            return Obstacle("the controller lacks the Python package cryptography", step, 0, "warn")
+            return Obstacle("the Ansible host lacks the Python package cryptography", step, 0, "warn")
         certificate, key = (base64.b64encode(pem.encode()).decode() for pem in self._certificate)
         data = {"tls.crt": certificate, "tls.key": key}
         self.box.create(manifest("v1", "Secret", self.name, type="kubernetes.io/tls", data=data))

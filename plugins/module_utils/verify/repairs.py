@@ -71,7 +71,7 @@ def restart_static_pod(component: str, host: str) -> NextStep:
     pod = f"{component}-{host}"
     restart = Shell(f"{kill_container(component, pod)}; systemctl restart kubelet", host)
     last_resort = NextStep(
-        ". If etcd and the other control planes work, and only this one keeps failing: ", rebuild(host)
+        ". If etcd and the other control plane nodes work, and only this one keeps failing: ", rebuild(host)
     )
     return NextStep(f"On {host}, read ", log, ", then restart it: ", restart, OR, last_resort)
 

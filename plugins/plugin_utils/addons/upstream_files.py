@@ -74,10 +74,10 @@ class UpstreamFiles:
                 else NextStep(SetVariable("kube_bundle_file"))
             )
             raise InputError(
-                f"The controller has no bundle with the files of {release.title}",
+                f"The Ansible host has no bundle with the files of {release.title}",
                 where=self.archive.path if self.archive else "kube_bundle_file",
                 found=f"kube_source is bundle, so {file.url} is not downloaded",
-                next_step=NextStep(rebuild, OR, f", or copy the file to the controller and set {published.variable}"),
+                next_step=NextStep(rebuild, OR, f", or copy the file to the Ansible host and set {published.variable}"),
             )
         return local_path(published, "", self._variables, self._opener)
 

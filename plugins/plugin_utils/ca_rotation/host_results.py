@@ -39,7 +39,7 @@ def read_facts(roles: Mapping[str, Sequence[str]], hostvars: Mapping[str, Any], 
             values["reaches_api"] = not view.get("problem")
         actual = reported_roles(own, values.get("files", ()))
         machines.append(RotationMachine(name, actual, record=parse_record(record) if record else None, **values))
-    cluster = min(views, key=lambda view: "problem" in view, default={"problem": "no control plane could be read"})
+    cluster = min(views, key=lambda view: "problem" in view, default={"problem": "no control plane node could be read"})
     facts = RotationFacts(machines, ClusterObjects(**cluster), now.timestamp())
     if facts.rotation is None or facts.stage in (PREPARE, FINISH):
         return facts

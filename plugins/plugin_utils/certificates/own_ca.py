@@ -319,7 +319,7 @@ def _authority_problem(certificate: x509.Certificate, depth: int, *, needs_key_u
 def _validity_problem(certificate: x509.Certificate, now: datetime, lifetime: timedelta) -> tuple[str, str] | None:
     start, end = certificate.not_valid_before_utc, certificate.not_valid_after_utc
     if start > now:
-        return f"is not valid before {format_minute(start)}", "Check the controller's clock, or wait until then"
+        return f"is not valid before {format_minute(start)}", "Check the Ansible host's clock, or wait until then"
     if end < now + lifetime:
         found = f"expired on {end:%Y-%m-%d}" if end < now else f"expires on {end:%Y-%m-%d}, in less than a year"
         return found, "Request a certificate that is valid for several years"

@@ -27,16 +27,16 @@ def key_results(given: Mapping[str, Any], hostvars: Mapping[str, Any], register:
     results = {name: plain(hostvars.get(name, {}).get(register) or {}) for name in sorted(hosts)}
     problems = {name: problem_of(result)[1] for name, result in results.items() if "keys" not in result}
     problems |= dict.fromkeys(
-        sorted(set(nodes) - set(hosts)), "a control plane of the cluster that is not in the inventory"
+        sorted(set(nodes) - set(hosts)), "a control plane node of the cluster that is not in the inventory"
     )
     if problems or not results:
         # A module's own refusal has its cause and its next step, which must not be cut off.
         problems |= {name: str(results[name]["msg"]) for name in problems if results.get(name, {}).get("error")}
         first = next(iter(problems), "NAME")
         raise RefusedError(
-            "The encryption keys of all control planes must be known",
+            "The encryption keys of all control plane nodes must be known",
             where=", ".join(problems) or "the group kube_control_plane",
-            found="; ".join(f"{name}: {problem}" for name, problem in problems.items()) or "no control plane",
+            found="; ".join(f"{name}: {problem}" for name, problem in problems.items()) or "no control plane node",
             next_step=NextStep("Fix these hosts", OR, f". If {first} is permanently lost, ", remove_first(first)),
         )
     return results

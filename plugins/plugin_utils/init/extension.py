@@ -79,7 +79,7 @@ def propose_additions(
     """groups and cert_sans: those of the inventory. node_ips: the kube_node_ip of each of its control planes."""
     addresses = [own for own in map(split, node_ips) if own and all(map(is_address, own))]
     if not addresses:
-        step = NextStep(SetVariable("kube_node_ip"), " for the control planes")
+        step = NextStep(SetVariable("kube_node_ip"), " for the control plane nodes")
         raise InputError("The inventory has no node address. Nothing was written", next_step=step)
     typed = {machine.typed for machine in machines}
     names = choose_names(machines, [str(host) for host in groups["all"] if host not in typed])

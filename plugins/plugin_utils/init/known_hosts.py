@@ -86,7 +86,7 @@ def probe_host_key(program: str, arguments: Sequence[str], seconds: float) -> Ke
     except subprocess.TimeoutExpired:
         return KeyProbe(problem=f"ssh got no answer within {seconds:.0f} seconds")
     except OSError as exc:
-        return KeyProbe(problem=f"the controller cannot run {program}: {exc.strerror}")
+        return KeyProbe(problem=f"the Ansible host cannot run {program}: {exc.strerror}")
 
 
 def fingerprint(line: str) -> str:

@@ -182,7 +182,7 @@ def select_machines(machines: Sequence[InspectedMachine], names: Sequence[str]) 
     for name in names:
         matches = [one.typed for one in machines if name in (one.typed, one.target, one.node.hostname)]
         if len(matches) != 1:
-            step = f"Name each control plane as you did the machine: {host_list([one.typed for one in machines])}"
+            step = f"Name each control plane node as you did the machine: {host_list([one.typed for one in machines])}"
             raise InputError(
                 "This is not exactly one of the machines", where="init_control_planes", found=name, next_step=step
             )
@@ -206,12 +206,12 @@ def _choose_control_planes(nodes: Sequence[InspectedMachine]) -> tuple[list[str]
         order = "by the smallest size that fits" if is_dedicated else "in your order among those that are large enough"
         return ranked[
             :3
-        ], f"Three control planes tolerate the loss of one. They are chosen by hostname, then {order}. {change}"
+        ], f"Three control plane nodes tolerate the loss of one. They are chosen by hostname, then {order}. {change}"
     if len(nodes) >= 3:
         size = f"{KUBEADM_CPUS} CPUs and {KUBEADM_MEMORY_MIB} MiB"
-        return ranked[:1], f"One control plane. High availability needs three machines with {size}. {change}"
+        return ranked[:1], f"One control plane node. High availability needs three machines with {size}. {change}"
     second = "A second would tolerate no failure either, because etcd needs a majority. " if len(nodes) == 2 else ""
-    return ranked[:1], f"One control plane. {second}High availability needs three."
+    return ranked[:1], f"One control plane node. {second}High availability needs three."
 
 
 def choose_roles(
@@ -229,12 +229,12 @@ def choose_roles(
         workers = [machine.typed for machine in nodes]
         others = [name for name in workers if name not in roles[PLANES][0]]
         if len(nodes) <= FEW_MACHINES or not others:
-            roles[WORKERS] = workers, "With so few machines, the control planes also run workloads."
+            roles[WORKERS] = workers, "With so few machines, the control plane nodes also run workloads."
         else:
             roles[WORKERS] = others, "The other machines run the workloads, which then cannot slow down etcd."
     elif ungrouped := [machine.typed for machine in machines if not machine.groups]:
         roles[WORKERS] = [*given[WORKERS], *ungrouped], "The machines that have no other role in your inventory."
-    roles.setdefault(WORKERS, (roles[PLANES][0], "There are no workers, so the control planes run the workloads."))
+    roles.setdefault(WORKERS, (roles[PLANES][0], "There are no workers, so the control plane nodes run the workloads."))
     if serves_vip and BALANCERS not in roles:
-        roles[BALANCERS] = roles[PLANES][0], "The control planes serve kube_vip, so it needs no other machines."
+        roles[BALANCERS] = roles[PLANES][0], "The control plane nodes serve kube_vip, so it needs no other machines."
     return {group: roles[group] for group in GROUPS if group in roles}

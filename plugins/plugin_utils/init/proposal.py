@@ -260,14 +260,14 @@ def _cidrs(proposal: Proposal, families: Sequence[int]) -> None:
 def _production(proposal: Proposal) -> None:
     proposal.choose("kube_version", DEFAULT_VERSION, "Pinned, so that updating the collection changes no version.")
     is_single = len(proposal.members(PLANES)) == 1
-    where = "on the control plane" if is_single else "copied between the control planes"
+    where = "on the control plane node" if is_single else "copied between the control plane nodes"
     reason = f"A backup every six hours, {where}. Add a destination outside the cluster (docs/backups.md)."
     proposal.choose("etcd_backup_enabled", True, reason)
     proposal.choose(
         "kube_certificates_renewal_timer", True, "Certificates expire after a year unless they are renewed."
     )
     if is_single and proposal.cluster["kube_certificates_renewal_timer"]:
-        reason = "The only API server restarts for a renewal. Remove this when there are three control planes."
+        reason = "The only API server restarts for a renewal. Remove this when there are three control plane nodes."
         proposal.choose("kube_certificates_renewal_allow_downtime", True, reason)
 
 
@@ -293,7 +293,7 @@ def open_firewalls(proposal: Proposal, blocking: Sequence[str]) -> None:
     proposal.choose("kube_host_firewall", "manage", reason)
     servers = (proposal.machines[host] for host in proposal.members(BALANCERS) or proposal.members(PLANES))
     if clients := sorted({machine.login.client for machine in servers} - {""}):
-        reason = "This controller, as the machines see it. Add the other machines that run kubectl."
+        reason = "The address of the Ansible host, as the machines see it. Add the other machines that run kubectl."
         proposal.choose("kube_host_firewall_clients", clients, reason)
 
 

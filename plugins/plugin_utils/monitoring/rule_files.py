@@ -96,7 +96,7 @@ def _read(path: str) -> RuleFile:
     try:
         text = clean(source.read_bytes(), path)
     except OSError as exc:
-        step = "List each file with its path on the controller"
+        step = "List each file with its path on the Ansible host"
         raise InputError("Cannot read the rule file", where=path, found=exc.strerror or "", next_step=step) from exc
     return RuleFile(source, text, list(_rules(text, source)))
 

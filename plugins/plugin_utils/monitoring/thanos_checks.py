@@ -60,7 +60,7 @@ def _check_host(host: str, value: Value, machine: str) -> None:
         _check_binary(value(host, FILE), machine)
     elif value(host, "kube_source") == "bundle" and not value(host, "kube_source_files"):
         step = NextStep(
-            Manual(f"Unpack the archive from {RELEASE} on the controller"),
+            Manual(f"Unpack the archive from {RELEASE} on the Ansible host"),
             ", and ",
             SetVariable(FILE).saying(f"set {FILE} to the binary"),
         )

@@ -27,11 +27,11 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.backup_version
 def require_file(option: str, path: str) -> str:
     if not os.path.isfile(path) or not os.access(path, os.R_OK):
         raise InputError(
-            f"{option} is not a readable file on the controller",
+            f"{option} is not a readable file on the Ansible host",
             where=option,
             found=path or "no value",
             next_step=NextStep(
-                Manual("Copy the file to the controller"), ", and give its absolute path: ", Rerun(**{option: "PATH"})
+                Manual("Copy the file to the Ansible host"), ", and give its absolute path: ", Rerun(**{option: "PATH"})
             ),
         )
     return path

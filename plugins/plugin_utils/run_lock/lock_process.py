@@ -130,7 +130,9 @@ class LockProcess:
             if not (isinstance(other, LockHolder) and run_state.has_ended(other.run)):
                 break
         if isinstance(other, LockHolder):
-            raise run_lock.refused_error(other, f"this controller, {job.cluster}", NextStep(Wait("that run has ended")))
+            raise run_lock.refused_error(
+                other, f"this Ansible host, {job.cluster}", NextStep(Wait("that run has ended"))
+            )
         self._place = controller_lock.directory_id(job.locks)
         warning = ""
         try:
@@ -145,7 +147,7 @@ class LockProcess:
             if isinstance(exc, ApiError) and job.is_stopped_by(exc):
                 raise run_lock.rejected_error(exc) from exc
             self._confirmed = self._clock()
-            warning = f"Until the API responds, the lock is only valid on this controller. {exc}"
+            warning = f"Until the API responds, the lock is only valid on this Ansible host. {exc}"
         return {**self._write(), "warning": warning}
 
     def seconds_until_renewal(self) -> float:
@@ -288,7 +290,7 @@ def start(job: Mapping[str, Any]) -> dict[str, Any]:
         process.wait()
         error = CommandError(
             "The process that holds the run lock failed to start",
-            where=f"this controller, {sys.executable}",
+            where=f"this Ansible host, {sys.executable}",
             next_step="Check that the disk with the home directory is writable and not full",
         )
         return error.result()

@@ -160,13 +160,13 @@ class RelayClients:
     def _failure(self, problems: Mapping[str, str], kubeconfig: str) -> KubeadmError:
         if problems:
             return UnreachableError(
-                "No control plane can relay the request",
+                "No control plane node can relay the request",
                 found="; ".join(f"{name}: {problem}" for name, problem in problems.items()),
-                next_step="Check that Ansible can connect to a control plane and become root there",
+                next_step="Check that Ansible can connect to a control plane node and become root there",
             )
         if time.monotonic() >= self._no_credentials_until:
             self._no_credentials_until = time.monotonic() + NO_CREDENTIALS_SECONDS
-        return NoCredentialsError("No control plane has a kubeconfig", where=kubeconfig)
+        return NoCredentialsError("No control plane node has a kubeconfig", where=kubeconfig)
 
     def _ask(self, host: Mapping[str, Any], program: str) -> Mapping[str, Any] | None:
         """The result of send_request, or None if the host has no kubeconfig."""

@@ -109,7 +109,7 @@ def _is_among(server: str, endpoints: Collection[str]) -> bool:
 
 def _refusal(path: str, found: str) -> RefusedError:
     return RefusedError(
-        "The kubeconfig on the controller will not be overwritten",
+        "The kubeconfig on the Ansible host will not be overwritten",
         where=path,
         found=found,
         next_step=NextStep(
@@ -183,7 +183,7 @@ def _dump(tree: Tree) -> bytes:
 
 def parse_admin(content: bytes) -> KubeConfig:
     """kubeadm embeds all certificates, so no other file is read."""
-    return parse(clean(content), "the control plane's kubeconfig", lambda _name: "")
+    return parse(clean(content), "the control plane node's kubeconfig", lambda _name: "")
 
 
 def _user_name(config: KubeConfig) -> str:

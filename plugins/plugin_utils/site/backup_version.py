@@ -53,7 +53,7 @@ def backup_version(snapshot: Path, *, external_etcd: bool) -> ClusterVersion:
             "The backup cannot be read. Nothing was changed",
             where=str(exc.filename or snapshot),
             found=exc.strerror or str(exc),
-            next_step="Set snapshot to the absolute path of the file on this controller",
+            next_step="Set snapshot to the absolute path of the file on the Ansible host",
         ) from None
     if found is None:
         raise InputError(

@@ -200,7 +200,7 @@ def unused_endpoint(dest: str, tree: Tree, servers: ClientServers, health: Healt
     if server == servers.endpoint or server not in servers.urls or not health.is_down(servers.endpoint):
         return []
     step = NextStep("Check its DNS records or its load balancer, then run ", Playbook("site"))
-    found = f"The controller cannot reach the API at {servers.endpoint}"
+    found = f"The Ansible host cannot reach the API at {servers.endpoint}"
     return [f"{found}, so {shown_path(dest)} uses {_label(tree, servers)}. Next: {step}"]
 
 

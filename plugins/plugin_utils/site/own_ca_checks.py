@@ -56,7 +56,7 @@ class OwnCaCheck:
         except InputError as exc:
             yield _refusal(exc)
         if not self.pipelining and any(not self._is_external(ca.purpose) for ca in new):
-            found = "SSH pipelining is off, so Ansible would write the CA's key to a temporary file on the controller"
+            found = "SSH pipelining is off, so Ansible would write the CA's key to a temporary file on the Ansible host"
             yield fatal("", CHECK, found, "Set `pipelining = true` in the section [connection] of ansible.cfg")
 
     def _check(self, purpose: str, values: Mapping[str, Any], new: list[own_ca.SuppliedCa]) -> Iterator[Finding]:

@@ -49,7 +49,7 @@ def template(chart: Chart, values: Mapping[str, Any], secrets: Sequence[str]) ->
         )
     except OSError as exc:
         raise CommandError(
-            f"Rendering the chart of {chart.title} requires helm on the controller",
+            f"Rendering the chart of {chart.title} requires helm on the Ansible host",
             found=str(exc),
             next_step="Install Helm 3 or 4 there: https://helm.sh/docs/intro/install/",
         ) from exc
@@ -58,7 +58,7 @@ def template(chart: Chart, values: Mapping[str, Any], secrets: Sequence[str]) ->
         raise CommandError(
             what,
             where=chart.path,
-            next_step=NextStep(Manual("Check the controller's load"), ", and ", Rerun().saying("try again")),
+            next_step=NextStep(Manual("Check the Ansible host's load"), ", and ", Rerun().saying("try again")),
         ) from None
     if done.returncode:
         raise CommandError(

@@ -67,7 +67,7 @@ class Skopeo:
             )
         except (OSError, subprocess.TimeoutExpired) as exc:
             raise CommandError(
-                "skopeo cannot be run", where="the controller", found=str(exc), next_step="Install skopeo"
+                "skopeo cannot be run", where="the Ansible host", found=str(exc), next_step="Install skopeo"
             ) from exc
         if done.returncode:
             raise CommandError(

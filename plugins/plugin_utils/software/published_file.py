@@ -88,10 +88,10 @@ def local_path(published: PublishedFile, given: str, sources: Mapping[str, Any],
         Fetcher(opener or _opener(url, sources), folder).fetch([item])
     except UnreachableError as exc:
         raise UnreachableError(
-            f"The controller cannot download {published.title}",
+            f"The Ansible host cannot download {published.title}",
             where=url,
             found=exc.found,
-            next_step="Allow the controller to reach this URL, or copy the file to the controller and set "
+            next_step="Allow the Ansible host to reach this URL, or copy the file to the Ansible host and set "
             f"{published.variable}",
         ) from exc
     return os.path.join(folder, item.path)

@@ -101,7 +101,7 @@ argument_specs:
   pki:
     short_description: Create a member's certificates
     description:
-      - Copies the CA from C(etcd_ca_host) without writing it to the controller's disk. Then
+      - Copies the CA from C(etcd_ca_host) without writing it to the Ansible host's disk. Then
         creates the host's certificates, including C(healthcheck-client) and C(apiserver-etcd-client).
     options:
       <<: *ca
@@ -234,12 +234,12 @@ argument_specs:
         type: int
         default: 3
   defrag_timer:
-    short_description: (Internal) Install the defragmentation timer on a control plane
+    short_description: (Internal) Install the defragmentation timer on a control plane node
     description:
       - Installs the defragmentation tool, and starts or stops its timer.
     options:
       etcd_defrag_timer:
-        description: Enable the defragmentation timer on the control planes. If the inventory does not set this, C(site) leaves it unchanged.
+        description: Enable the defragmentation timer on the control plane nodes. If the inventory does not set this, C(site) leaves it unchanged.
         type: bool
         default: false
       etcd_defrag_schedule:
@@ -288,7 +288,7 @@ argument_specs:
         type: str
         default: ""
       etcd_recover_service:
-        description: Whether etcd runs as a service on this host. On a control plane it is a static pod.
+        description: Whether etcd runs as a service on this host. On a control plane node it is a static pod.
         type: bool
         default: true
   restore_prepare:
@@ -322,6 +322,6 @@ argument_specs:
     options:
       etcd_restore_token: *restore_token
       etcd_restore_service:
-        description: Whether etcd runs as a service on this host. On a control plane it is a static pod.
+        description: Whether etcd runs as a service on this host. On a control plane node it is a static pod.
         type: bool
         default: true

@@ -24,7 +24,7 @@ argument_specs:
         elements: str
         default: []
       etcd_backup_snapshot:
-        description: Set by the playbooks. Whether the host has an etcd member. A control plane with an external etcd backs up only its PKI.
+        description: Set by the playbooks. Whether the host has an etcd member. A control plane node with an external etcd backs up only its PKI.
         type: bool
         default: true
       etcd_backup_endpoints:
@@ -106,8 +106,8 @@ argument_specs:
       etcd_backup_peers:
         description:
           - Whether the hosts keep copies of each other's backups, in C(/var/lib/etcd-backup/sets). Each host creates
-            its own SSH key, which allows only SFTP in that directory. With an external etcd, control planes copy
-            only to control planes, and etcd machines only to etcd machines.
+            its own SSH key, which allows only SFTP in that directory. With an external etcd, control plane nodes copy
+            only to control plane nodes, and etcd machines only to etcd machines.
         type: bool
         default: true
       etcd_backup_peer_hosts:

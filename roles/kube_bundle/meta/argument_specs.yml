@@ -74,7 +74,7 @@ argument_specs:
       kube_bundle_roles: *roles
       kube_bundle_arch: *arch
       kube_bundle_file:
-        description: Path of the bundle on the controller. If empty, the bundle must already be in C(kube_bundle_dir) on every host.
+        description: Path of the bundle on the Ansible host. If empty, the bundle must already be in C(kube_bundle_dir) on every host.
         type: str
         default: ""
       kube_bundle_key:
@@ -83,8 +83,8 @@ argument_specs:
         default: ""
       kube_bundle_share:
         description: >-
-          Whether the controller copies the bundle to one host only, and the others download it from there.
-          Useful for many hosts with a slow connection to the controller.
+          Whether the Ansible host copies the bundle to only one machine, and the other machines download it from there.
+          This helps when many machines have a slow connection to the Ansible host.
         type: bool
         default: false
       kube_bundle_urls:
@@ -94,7 +94,7 @@ argument_specs:
         default: []
   share:
     short_description: (Internal) Serve the bundle to other hosts
-    description: Serves C(kube_bundle_dir) over HTTP during the run. The other hosts verify their downloads with the manifest from the controller.
+    description: Serves C(kube_bundle_dir) over HTTP during the run. The other hosts verify their downloads with the manifest from the Ansible host.
     options:
       kube_bundle_share_port:
         description: Port on C(kube_node_ip) from which a host serves the shared bundle over HTTP.
@@ -109,7 +109,7 @@ argument_specs:
     description: Stops the HTTP server that C(share) started.
     options: {}
   make:
-    short_description: (Internal) Create a bundle on the controller
+    short_description: (Internal) Create a bundle on the Ansible host
     description: Used by the C(bundle) playbook, on a machine that can reach the upstream servers or a mirror.
     options:
       kube_bundle_arch: *arch

@@ -76,7 +76,7 @@ argument_specs:
         type: int
         default: 60
       kube_certificates_renewal_allow_downtime:
-        description: Whether the timer may interrupt the API and etcd, unattended, when the host is the only control plane.
+        description: Whether the timer may interrupt the API and etcd, unattended, when the host is the only control plane node.
         type: bool
         default: false
       kube_certificates_renewal_endpoints:
@@ -114,6 +114,6 @@ argument_specs:
         choices: [table, json]
         default: table
       kube_certificates_output_file:
-        description: File on the controller for the JSON document. If it is empty, no file is written.
+        description: File on the Ansible host for the JSON document. If it is empty, no file is written.
         type: str
         default: ""

@@ -14,7 +14,7 @@ argument_specs:
         elements: str
         default: []
       kube_cni_manifest:
-        description: Path of a custom manifest on the controller, for C(kube_cni=manifest).
+        description: Path of a custom manifest on the Ansible host, for C(kube_cni=manifest).
         type: str
         default: ""
       kube_cni_flannel_image:
@@ -34,7 +34,7 @@ argument_specs:
         default: 8472
       kube_cni_release_file:
         description:
-          - Path of the upstream Cilium chart or Calico manifest on the controller, if the controller cannot download it. Its
+          - Path of the upstream Cilium chart or Calico manifest on the Ansible host, for use when it cannot be downloaded. Its
             checksum is verified.
         type: str
         default: ""

@@ -11,7 +11,7 @@ argument_specs:
   ca:
     short_description: (Internal) Create the cluster's CA
     description:
-      - Creates the CA on the first control plane before kubeadm runs there, so that the load balancers can verify the
+      - Creates the CA on the first control plane node before kubeadm runs there, so that the load balancers can verify the
         API servers from the start.
     options: &options
       kube_control_plane_endpoint:
@@ -27,8 +27,8 @@ argument_specs:
         default: []
       kube_control_plane_schedulable:
         description:
-          - Whether ordinary pods may run on control planes. If the inventory does not set it, C(site) allows them on
-            control planes that are also in the group C(kube_node).
+          - Whether ordinary pods may run on control plane nodes. If the inventory does not set it, C(site) allows them on
+            control plane nodes that are also in the group C(kube_node).
         type: bool
         default: false
       kube_control_plane_coredns:
@@ -89,12 +89,12 @@ argument_specs:
       kube_control_plane_patches:
         description:
           - kubeadm patches for the static pods, as a list for each component. An entry is a strategic merge patch or a JSON
-            patch operation. C(${node_name}) and C(${node_address}) stand for each control plane's own.
+            patch operation. C(${node_name}) and C(${node_address}) stand for the name and the address of each control plane node.
         type: dict
         default: {}
       kube_control_plane_host_files:
         description:
-          - Files to write on the control planes, such as additional static pods and their configuration. Each has a C(path),
+          - Files to write on the control plane nodes, such as additional static pods and their configuration. Each has a C(path),
             a C(content) and optionally a C(mode), which defaults to V(0600).
         type: list
         elements: dict
@@ -127,7 +127,7 @@ argument_specs:
         type: int
         default: 0
       kube_control_plane_restores:
-        description: Set by the playbooks. Whether the first control plane starts from a backup, and so gets no defaults for new clusters.
+        description: Set by the playbooks. Whether the first control plane node starts from a backup, and so gets no defaults for new clusters.
         type: bool
         default: false
       kube_control_plane_kubelet_config:
@@ -143,7 +143,7 @@ argument_specs:
         type: str
         default: "{{ kube_version | quorum.kubeadm.release_component('etcd', kube_etcd_version) }}-0"
       kube_control_plane_etcd_endpoints:
-        description: Set by the playbooks. Client URLs of the machines in the group C(etcd). Empty when etcd runs on the control planes.
+        description: Set by the playbooks. Client URLs of the machines in the group C(etcd). Empty when etcd runs on the control plane nodes.
         type: list
         elements: str
         default: []
@@ -151,7 +151,7 @@ argument_specs:
         description:
           - Connection to an etcd that this collection does not manage, as in kubeadm's C(etcd.external) (endpoints,
             caFile, certFile, keyFile).
-          - If it is empty, etcd runs on the machines of the group C(etcd), or on the control planes.
+          - If it is empty, etcd runs on the machines of the group C(etcd), or on the control plane nodes.
         type: dict
         default: {}
       kube_control_plane_etcd_cert_sans:
@@ -191,16 +191,16 @@ argument_specs:
         default: false
       kube_control_plane_credentials_minutes:
         description:
-          - Lifetime in minutes of the token and the uploaded CAs that joining control planes use. They are deleted as soon as the
+          - Lifetime in minutes of the token and the uploaded CAs that joining control plane nodes use. They are deleted as soon as the
             last join finishes.
         type: int
         default: 30
   init:
-    short_description: (Internal) Create the cluster on the first control plane
+    short_description: (Internal) Create the cluster on the first control plane node
     description: Writes the audit policy, creates the key for encryption at rest, and runs C(kubeadm init). Run it on only one host.
     options: *options
   credentials:
-    short_description: (Internal) Create the credentials for joining control planes
+    short_description: (Internal) Create the credentials for joining control plane nodes
     description:
       - Creates a token and a certificate key, uploads the CAs encrypted with that key, and reads the encryption
         configuration.
@@ -209,11 +209,11 @@ argument_specs:
     options: &credentials
       <<: *options
       kube_control_plane_seed:
-        description: Name of a running control plane, through which the others join.
+        description: Name of a running control plane node, through which the others join.
         type: str
         required: true
       kube_control_plane_seed_address:
-        description: Address of that control plane.
+        description: Address of that control plane node.
         type: str
         required: true
       kube_control_plane_kubeconfig:
@@ -226,7 +226,7 @@ argument_specs:
         elements: str
         required: true
   join:
-    short_description: (Internal) Join another control plane to the cluster
+    short_description: (Internal) Join another control plane node to the cluster
     description:
       - Checks that etcd can accept another member, and runs C(kubeadm join) with the cluster's CA pinned. Requires the
         C(credentials) entry point to have run first, and recreates the credentials if they have expired.
@@ -238,7 +238,7 @@ argument_specs:
         required: true
   etcd_client:
     short_description: (Internal) Copy the client certificate for an external etcd
-    description: Copies etcd's CA certificate and the API servers' client certificate from an etcd machine, through the controller's memory.
+    description: Copies etcd's CA certificate and the API servers' client certificate from an etcd machine, through the Ansible host's memory.
     options:
       kube_control_plane_etcd_host:
         description: Name of the etcd machine to copy them from.
@@ -246,7 +246,7 @@ argument_specs:
         required: true
   etcd_config:
     short_description: (Internal) Store the etcd members in the cluster configuration
-    description: Run it once, on a running control plane, before C(etcd_servers).
+    description: Run it once, on a running control plane node, before C(etcd_servers).
     options: *options
   etcd_servers:
     short_description: (Internal) Point the API server at the current etcd members
@@ -271,13 +271,13 @@ argument_specs:
         type: int
         default: 3600
   gate:
-    short_description: (Internal) Check whether it is safe to stop this control plane
+    short_description: (Internal) Check whether it is safe to stop this control plane node
     description:
-      - Checks the other control planes, the load balancers and etcd. If stopping is not safe, it fails and shows why. Changes
+      - Checks the other control plane nodes, the load balancers and etcd. If stopping is not safe, it fails and shows why. Changes
         nothing. Run it before every control plane restart.
     options: &gate
       kube_control_plane_peers:
-        description: Names of the other control planes.
+        description: Names of the other control plane nodes.
         type: list
         elements: str
         default: []
@@ -292,7 +292,7 @@ argument_specs:
         elements: int
         default: []
       kube_control_plane_gate_host:
-        description: Host that runs the check. It needs etcd's client certificates. Use another control plane, if there is one.
+        description: Host that runs the check. It needs etcd's client certificates. Use another control plane node, if there is one.
         type: str
         default: "{{ inventory_hostname }}"
       kube_control_plane_gate_seconds:
@@ -305,7 +305,7 @@ argument_specs:
         elements: str
         default: []
       kube_control_plane_allow_downtime:
-        description: Whether the API and etcd may be interrupted. Needed with one control plane, or two with stacked etcd.
+        description: Whether the API and etcd may be interrupted. Needed with one control plane node, or two with stacked etcd.
         type: bool
         default: false
   restart:
@@ -334,15 +334,15 @@ argument_specs:
     options:
       <<: *options
       kube_control_plane_first:
-        description: Whether this is the control plane on which C(kubeadm upgrade apply) runs. The others run C(kubeadm upgrade node).
+        description: Whether this is the control plane node on which C(kubeadm upgrade apply) runs. The others run C(kubeadm upgrade node).
         type: bool
         default: false
   addons:
     short_description: (Internal) Upgrade CoreDNS and kube-proxy
-    description: Run it once, on a control plane, after all control planes have been upgraded. Until then, kubeadm skips the add-ons.
+    description: Run it once, on a control plane node, after all control plane nodes have been upgraded. Until then, kubeadm skips the add-ons.
     options: *options
   renewal_check:
-    short_description: (Internal) Find the certificates of this control plane that are due
+    short_description: (Internal) Find the certificates of this control plane node that are due
     description: Changes nothing. Registers the result as C(__kube_control_plane_renewal), for the step C(renewal_plan).
     options: &renewal
       <<: *options
@@ -367,7 +367,7 @@ argument_specs:
         default: [files, pods, proof]
       kube_control_plane_pods_timeout: *pods_timeout
   renew:
-    short_description: (Internal) Renew the certificates of this control plane
+    short_description: (Internal) Renew the certificates of this control plane node
     description:
       - Renews the certificates with kubeadm, restarts the static pods, and checks that they serve the new certificates. Restarts
         etcd only if that is safe, after transferring leadership to another member.
@@ -411,7 +411,7 @@ argument_specs:
   encryption_key:
     short_description: (Internal) Change the keys for encryption at rest
     description:
-      - Stops the API server of this control plane, writes its encryption configuration, and starts it again. For the
+      - Stops the API server of this control plane node, writes its encryption configuration, and starts it again. For the
         playbook C(rotate_encryption_key), which first checks that this is safe, and takes the API server out of the
         load balancers.
     options:
@@ -430,7 +430,7 @@ argument_specs:
         elements: str
         default: []
       kube_control_plane_keys_source_host:
-        description: Set by the playbooks. Name of a control plane that has the keys missing on this host.
+        description: Set by the playbooks. Name of a control plane node that has the keys missing on this host.
         type: str
         default: ""
       kube_control_plane_pods_timeout: *pods_timeout

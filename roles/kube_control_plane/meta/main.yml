@@ -1,7 +1,7 @@
 ---
 galaxy_info:
   author: quorum.kubeadm contributors
-  description: (Internal) Creates, joins, upgrades and repairs control planes
+  description: (Internal) Creates, joins, upgrades and repairs control plane nodes
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
   platforms:

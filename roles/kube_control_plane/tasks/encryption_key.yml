@@ -1,5 +1,5 @@
 ---
-- name: encryption_key | Read the encryption keys of another control plane
+- name: encryption_key | Read the encryption keys of another control plane node
   ansible.builtin.slurp:
     src: /etc/kubernetes/encryption/config.yaml
   register: __kube_control_plane_keys_source

@@ -1,5 +1,5 @@
 ---
-- name: gate | Check the components of every other control plane
+- name: gate | Check the components of every other control plane node
   quorum.kubeadm.control_plane_info:
     name: "{{ __kube_control_plane_peer }}"
   loop: "{{ kube_control_plane_peers | quorum.kubeadm.as_list }}"
@@ -23,7 +23,7 @@
   ignore_unreachable: true
   ignore_errors: true # noqa: ignore-errors - the safety check below counts a host without a result as down
 
-- name: gate | Check whether it is safe to stop this control plane
+- name: gate | Check whether it is safe to stop this control plane node
   quorum.kubeadm.etcd_gate:
     action: take_down
     name: "{{ inventory_hostname }}"

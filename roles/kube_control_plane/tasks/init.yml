@@ -10,7 +10,7 @@
     state: present
   when: kube_control_plane_encryption_at_rest | bool
 
-- name: init | Start the first control plane
+- name: init | Start the first control plane node
   quorum.kubeadm.kubeadm:
     action: init
     config: "{{ __kube_control_plane_first_documents }}"

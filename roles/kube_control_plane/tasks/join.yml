@@ -27,7 +27,7 @@
   ansible.builtin.include_tasks: credentials.yml
   when: __kube_control_plane_shared.expires is not defined
 
-- name: join | Read the files of a running control plane
+- name: join | Read the files of a running control plane node
   quorum.kubeadm.component_files_info:
   register: __kube_control_plane_seed_files
   delegate_to: "{{ kube_control_plane_seed }}"
@@ -43,7 +43,7 @@
 
 - name: join | Join the cluster, or report why it failed
   block:
-    - name: join | Join the cluster as a control plane
+    - name: join | Join the cluster as a control plane node
       quorum.kubeadm.kubeadm:
         action: join
         config: >-

@@ -6,5 +6,5 @@
     args:
       what: >-
         The role quorum.kubeadm.kube_control_plane cannot be used alone. Nothing was changed.
-        A control plane needs its hosts, load balancers and etcd prepared in the right order
-      next: ["To create or join control planes, run ", {playbook: site}]
+        A control plane node needs its hosts, load balancers and etcd prepared in the right order
+      next: ["To create or join control plane nodes, run ", {playbook: site}]

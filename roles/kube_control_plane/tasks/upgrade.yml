@@ -7,7 +7,7 @@
   register: __kube_control_plane_upgrade
   when: not kube_control_plane_first | bool
 
-- name: upgrade | Leave the objects that kubeadm keeps in the cluster to the first control plane
+- name: upgrade | Leave the objects that kubeadm keeps in the cluster to the first control plane node
   ansible.builtin.meta: end_role
   when: not kube_control_plane_first | bool
 

@@ -44,7 +44,7 @@ argument_specs:
         description:
           - The VIP of the API, on the load balancers' network. It is required unless you set O(kube_local_proxy).
           - If C(kube_lb) has no hosts, set it to the address or DNS name of an external load balancer, or to the address of a
-            single control plane.
+            single control plane node.
         type: str
         default: ""
       kube_vip_interface:
@@ -54,7 +54,7 @@ argument_specs:
       kube_api_port:
         description:
           - API port on the VIP.
-          - If the load balancers run on the control planes, it must differ from O(kube_api_bind_port), and the playbooks default
+          - If the load balancers run on the control plane nodes, it must differ from O(kube_api_bind_port), and the playbooks default
             to the port of C(kube_control_plane_endpoint), or else 8443.
         type: int
         default: 6443
@@ -71,7 +71,7 @@ argument_specs:
         default: false
       kube_local_proxy_port:
         description:
-          - Port of the local proxy on 127.0.0.1. If it equals O(kube_api_bind_port), as in clusters from kubespray, control planes
+          - Port of the local proxy on 127.0.0.1. If it equals O(kube_api_bind_port), as in clusters from kubespray, control plane nodes
             run no proxy and use their own API server.
         type: int
         default: 7445
@@ -122,7 +122,7 @@ argument_specs:
         choices: [auto, public, private]
       kube_node_client_address:
         description:
-          - The address or name of this control plane in kubeconfigs, if clients cannot reach O(kube_node_ip), as behind NAT.
+          - The address or name of this control plane node in kubeconfigs, if clients cannot reach O(kube_node_ip), as behind NAT.
             It must also be in C(kube_control_plane_cert_sans).
         type: str
         default: ""
@@ -222,7 +222,7 @@ argument_specs:
         description:
           - Where the software comes from. V(public) uses the upstream repositories, downloads and registries. V(mirror) uses your
             mirrors of them. V(bundle) is for air-gapped hosts, and uses files that are already on the hosts or are copied from
-            the controller (C(kube_bundle_file)).
+            the Ansible host (C(kube_bundle_file)).
         type: str
         default: public
         choices: [public, mirror, bundle]
@@ -290,7 +290,7 @@ argument_specs:
         default: /srv/bundles/{{ kube_version | quorum.kubeadm.as_version }}
       kube_kubeconfig:
         description:
-          - Where the administrator's kubeconfig is stored on the controller, with mode 0600. A file of another cluster is never overwritten.
+          - Where the administrator's kubeconfig is stored on the Ansible host, with mode 0600. A file of another cluster is never overwritten.
           - By default C(.kube/config) next to the inventory, or C(.kube/prod.config) for an inventory given as C(-i prod.yml).
           - Without a working file, a run fetches temporary credentials over SSH. In a read-only project, none are saved.
           - Inside an inventory directory, use a hidden name. Ansible would read a visible file as an inventory.
@@ -298,8 +298,8 @@ argument_specs:
         default: "{{ lookup('quorum.kubeadm.kubeconfig_path', kube_vip | default(''), kube_api_endpoint) }}"
       kube_api_via:
         description:
-          - Host that sends requests to the Kubernetes API. By default the playbooks use V(localhost), or a control plane if the
-            controller can reach the machines only over SSH.
+          - Host that sends requests to the Kubernetes API. By default the playbooks use V(localhost), or a control plane node if the
+            Ansible host can reach the machines only over SSH.
         type: str
         default: "{{ kube_api_reached_from }}"
       kube_api_endpoint:

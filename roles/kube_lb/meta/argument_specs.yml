@@ -124,7 +124,7 @@ argument_specs:
     description: HAProxy sends the server no new connections. A reload of HAProxy undoes this.
     options:
       kube_lb_server: &server
-        description: Exact name of the control plane.
+        description: Exact name of the control plane node.
         type: str
         required: true
       kube_lb_drain_seconds:

@@ -51,7 +51,7 @@ argument_specs:
         default: {}
         no_log: true
       kube_monitor_rule_files:
-        description: Absolute paths of Prometheus rule files on the controller. Ansible does not expand the templates in them.
+        description: Absolute paths of Prometheus rule files on the Ansible host. Ansible does not expand the templates in them.
         type: list
         elements: str
         default: []
@@ -88,7 +88,7 @@ argument_specs:
         type: dict
         default: {}
       kube_monitor_thanos_file:
-        description: Absolute path of a Thanos binary on the controller, to install instead of downloading the upstream release.
+        description: Absolute path of a Thanos binary on the Ansible host, to install instead of downloading the upstream release.
         type: str
         default: ""
       kube_monitor_thanos_setup:
@@ -102,7 +102,7 @@ argument_specs:
         the host.
     options:
       kube_monitor_ca_host:
-        description: The control plane that signs the certificate.
+        description: The control plane node that signs the certificate.
         type: str
         required: true
       kube_monitor_renew_within_days:
@@ -116,7 +116,7 @@ argument_specs:
     description:
       - Starts the distribution's node_exporter, a timer that writes the host's own metrics, and relays for components that
         listen on loopback only. Only the monitors can reach them.
-      - On the control planes of a cluster with add-ons, a second timer writes the health of the add-ons.
+      - On the control plane nodes of a cluster with add-ons, a second timer writes the health of the add-ons.
       - Removes Thanos from a host that should no longer run it.
     options:
       kube_monitor_thanos: *thanos

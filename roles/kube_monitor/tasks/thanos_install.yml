@@ -28,7 +28,7 @@
       own: "{{ kube_source_no_proxy | quorum.kubeadm.as_list }}"
   when: __kube_monitor_thanos.download | length > 0
 
-- name: thanos_install | Copy the binary from the controller
+- name: thanos_install | Copy the binary from the Ansible host
   ansible.builtin.copy:
     src: "{{ kube_monitor_thanos_file | expanduser }}"
     dest: "{{ __kube_monitor_thanos.binary }}"

@@ -8,7 +8,7 @@ argument_specs:
     options:
       kube_preflight_api_urls: &api_urls
         description:
-          - API URLs, such as C(https://ADDRESS:PORT), at the VIP and at each control plane.
+          - API URLs, such as C(https://ADDRESS:PORT), at the VIP and at each control plane node.
           - Every host requests them, so that an existing cluster is found even if only some hosts can reach it.
         type: list
         elements: str
@@ -66,7 +66,7 @@ argument_specs:
         default: {}
       kube_preflight_min_free_mib: *min_free
       kube_preflight_min_memory_mib_control_plane:
-        description: Minimum memory of a control plane, in MiB.
+        description: Minimum memory of a control plane node, in MiB.
         type: int
         default: 1700
       kube_preflight_min_memory_mib_worker:
@@ -78,7 +78,7 @@ argument_specs:
         type: int
         default: 500
       kube_preflight_min_cpus_control_plane:
-        description: Minimum number of CPUs of a control plane.
+        description: Minimum number of CPUs of a control plane node.
         type: int
         default: 2
       kube_preflight_kubelet_config:
@@ -142,6 +142,6 @@ argument_specs:
         type: str
         default: ""
       kube_preflight_restores:
-        description: The control plane on which a lost cluster is restored first. The playbook C(restore_cluster) sets it.
+        description: The control plane node on which a lost cluster is restored first. The playbook C(restore_cluster) sets it.
         type: str
         default: ""

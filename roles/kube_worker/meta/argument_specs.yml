@@ -25,7 +25,7 @@ argument_specs:
         default: 300
   upgrade:
     short_description: (Internal) Upgrade the kubelet configuration of a worker
-    description: Runs C(kubeadm upgrade node) with the new version's kubeadm. Upgrade all control planes first.
+    description: Runs C(kubeadm upgrade node) with the new version's kubeadm. Upgrade all control plane nodes first.
     options:
       kube_worker_timeout:
         description: Timeout for kubeadm, in seconds.

@@ -133,7 +133,7 @@ def restore(reader: Reader) -> None:
         if names := re.findall(r"^(etcd-\S+)\.json$", output, re.MULTILINE):
             reader.values["NAME"] = max(names, key=lambda name: name.rpartition("-")[2])
         if confirmation := CONFIRMATION.search(output):
-            require("on the controller" in output, "the preview does not use the downloaded snapshot")
+            require("on the Ansible host" in output, "the preview does not use the downloaded snapshot")
             reader.values["CONFIRMATION"] = confirmation[1]
 
 

@@ -46,7 +46,9 @@ GOGC=off exec setsid unshare --mount --propagation private sh -c '
     {{ echo {nice} >/proc/self/autogroup; }} 2>/dev/null
     exec nice -n -10 "$@"' {hosts} {kubectl} "$@"
 """
-NO_LEASE = re.compile(r"^\[WARNING\]: Until the API responds, the lock is only valid on this controller", re.MULTILINE)
+NO_LEASE = re.compile(
+    r"^\[WARNING\]: Until the API responds, the lock is only valid on this Ansible host", re.MULTILINE
+)
 Kept = TypeVar("Kept")
 
 

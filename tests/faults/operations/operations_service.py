@@ -24,7 +24,7 @@ MANIFEST, MOVED = "/etc/kubernetes/manifests/kube-apiserver.yaml", "/var/tmp/kub
 SECONDS = 600
 # The second control plane is out of HAProxy, and its components are restarting.
 RENEWING = Point("during a renewal", r"TASK .*renew \| Renew, restart, and compare", 8, nth=2)
-ROTATING = Point("during a rotation", r"TASK \[Control planes \| Replace the files, and restart", 8, nth=2)
+ROTATING = Point("during a rotation", r"TASK \[Control plane nodes \| Replace the files, and restart", 8, nth=2)
 
 
 def stopped_with(run: Run, words: str) -> str:

@@ -163,7 +163,7 @@ class RollbackCampaign(Runbook):
         self.site.version = KUBE_VERSION_BEFORE
         wrong = self.restore_cluster(self.download("etcd-*.pki.tar.gz", "etcd.tar.gz"), confirmed=False)
         right = self.restore_cluster(self.download("pki-*.pki.tar.gz", "pki.tar.gz"), confirmed=False)
-        return refused(wrong, "archive of a control plane") or refused(right, "passed their checks")
+        return refused(wrong, "archive of a control plane node") or refused(right, "passed their checks")
 
     def wrong_versions(self) -> str:
         found = self.site.kubectl("get", "nodes", "-o", "jsonpath={.items[*].status.nodeInfo.kubeletVersion}").split()

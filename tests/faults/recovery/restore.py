@@ -85,7 +85,7 @@ POINTS = (
     Point("etcd starts", r"TASK .*Restore \| Wait", 1.0),
     Point(
         "the API servers start",
-        r"TASK .*Control planes \| Start the control plane|TASK .*start_static_pods \| Start",
+        r"TASK .*Control plane nodes \| Start the control plane|TASK .*start_static_pods \| Start",
         2.0,
         2,
     ),

@@ -8,8 +8,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-# The progress callback prints this when a phase starts, and at the end of the run. Only one phase has two words.
-PLAYBOOK_PHASE = re.compile(r"^ *(\d+):(\d\d) (Control planes|\w+)", re.MULTILINE)
+# The progress callback prints this when a phase starts, and at the end of the run. Only one phase has several words.
+PLAYBOOK_PHASE = re.compile(r"^ *(\d+):(\d\d) (Control plane nodes|\w+)", re.MULTILINE)
 # The script prints this when a phase ends.
 SCRIPT_PHASE = re.compile(r"^phase +([\d.]+) (\w+)$", re.MULTILINE)
 

@@ -18,7 +18,7 @@ from tests.faults.support.killing import Point, kill_at
 POINTS = (
     Point("while images are imported", r"TASK .*images \| Import", 3),
     Point("just after the CA was made", r"TASK .*Configure and start HAProxy"),
-    Point("in kubeadm init", r"TASK .*Start the first control plane", 4),
+    Point("in kubeadm init", r"TASK .*Start the first control plane node", 4),
     Point("before the pod network", r"TASK .*flannel \| Apply", 0.2),
     Point("in kubeadm join of the second control plane", r"TASK .*kube_control_plane : join \| Join", 4),
     Point("in kubeadm join of the third control plane", r"TASK .*kube_control_plane : join \| Join", 9, 2),

@@ -55,7 +55,7 @@ DROP, ROLLBACK = ("-e", "rotate_drop=true"), ("-e", "rotate_rollback=true")
 # The old admin.conf was last used more than this long before the drop.
 FIXED = ("-e", "rotate_watch_minutes=1")
 DOWNTIME = ("-e", "allow_downtime=true")
-SIGNING = Point("the second control plane signs", r"TASK \[Control planes \| Replace the files", 6, nth=5)
+SIGNING = Point("the second control plane signs", r"TASK \[Control plane nodes \| Replace the files", 6, nth=5)
 # This matches the alert while it is pending too. It fires 15 minutes later.
 UNFINISHED = 'ALERTS{alertname="CaRotationUnfinished"}'
 TOP = "kubectl --kubeconfig /etc/kubernetes/admin.conf top nodes 2>&1 || echo '<unknown>'"
@@ -257,7 +257,7 @@ def shut_out_without_worker(site: Site, options: Sequence[str]) -> str:
     problem = problem or ("" if status == 403 else f"the leaked certificate gets {status}")
     run = play(site, "site")
     problem = problem or refused(run, "is not a cluster administrator", "rotate_mode=leak")
-    return problem or ("the run has not taken the Lease" if "only valid on this controller" in run.text else "")
+    return problem or ("the run has not taken the Lease" if "only valid on this Ansible host" in run.text else "")
 
 
 def leak(site: Site) -> str:

@@ -126,7 +126,7 @@ SITE = Operation(
         Window(
             "just after `kubeadm init` has succeeded",
             RACK,
-            started(r"TASK \[Cluster \| Copy the kubeconfig to the controller"),
+            started(r"TASK \[Cluster \| Copy the kubeconfig to the Ansible host"),
             (0, 0),
             Awaited.API,
         ),
@@ -148,7 +148,7 @@ SITE = Operation(
         ),
     ),
 )
-JOINING = r"TASK .*join \| Join the cluster as a control plane"
+JOINING = r"TASK .*join \| Join the cluster as a control plane node"
 JOIN = Operation(
     "site",
     (),
@@ -249,7 +249,7 @@ CA_ROTATION = Operation(
         Window(
             "while it replaces the control plane's files",
             RACK,
-            written(f"{PKI}/ca.crt", f"{PKI}/apiserver.crt", after=r"TASK \[Control planes \| Replace the files"),
+            written(f"{PKI}/ca.crt", f"{PKI}/apiserver.crt", after=r"TASK \[Control plane nodes \| Replace the files"),
             (0, 0.5),
             Awaited.NODES,
         ),

@@ -95,8 +95,8 @@ def test_only_an_unfinished_step_keeps_its_choices(lab: QuickStartLab) -> None:
 @pytest.mark.parametrize(
     ("warning", "is_outage", "is_problem"),
     [
-        ("Until the API responds, the lock is only valid on this controller. No API endpoint answered.", True, False),
-        ("Until the API responds, the lock is only valid on this controller. No API endpoint answered.", False, True),
+        ("Until the API responds, the lock is only valid on this Ansible host. No API endpoint answered.", True, False),
+        ("Until the API responds, the lock is only valid on this Ansible host. No API endpoint answered.", False, True),
         ("No match", True, True),
     ],
 )

@@ -95,7 +95,7 @@ def test_a_refused_restart_uncordons_only_a_healthy_node(tmp_path: Path, is_heal
     assert plays.of("machine_wait")[0].arguments["version"] == NEW
     recorded = plays.of("upgrade_record")[-1].arguments
     assert (recorded["event"], recorded["results"][0]["msg"]) == ("failed", REFUSED["msg"])
-    assert "Check whether it is safe to stop this control plane" in recorded["step"]
+    assert "Check whether it is safe to stop this control plane node" in recorded["step"]
 
 
 def test_a_rebooted_node_returns_if_another_one_of_its_batch_does_not(tmp_path: Path) -> None:

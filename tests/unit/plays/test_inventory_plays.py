@@ -199,13 +199,13 @@ def test_an_inventory_that_runs(make: Make, text: str, addresses: dict[str, str]
         (
             BUILDER,
             [
-                "2 control planes tolerate",
+                "2 control plane nodes tolerate",
                 "both contain",
                 "node3 the host is in both etcd and kube_node",
                 "kube_lb is empty",
             ],
         ),
-        (ONE_OF_ALL, ["kube_lb is empty", "node1 is the only control plane"]),
+        (ONE_OF_ALL, ["kube_lb is empty", "node1 is the only control plane node"]),
         (OLD_NAMES, ["kube-master: did you mean kube_control_plane?", "the host is in both etcd and kube_node"]),
         (DNS_NAMES, ["did you mean kube_pod_cidr?"]),
         (ONE_HOST, ["kube_lb is empty"]),
@@ -239,7 +239,7 @@ def test_false_as_text_is_false(make: Make, words: tuple[str, ...]) -> None:
     [
         ("site", (), ["control_plane: did you mean kube_control_plane?", "workers: did you mean kube_node?"]),
         ("verify", (), ["No hosts match. Nothing was changed", "Rename these groups"]),
-        ("bundle", ("--limit", "node1"), ["--limit node1 excludes the controller"]),
+        ("bundle", ("--limit", "node1"), ["--limit node1 excludes the Ansible host"]),
     ],
 )
 def test_a_run_without_a_host_fails(make: Make, playbook: str, words: tuple[str, ...], says: list[str]) -> None:

@@ -62,4 +62,4 @@ def test_a_new_control_plane_reaches_all_proxies_and_a_worker_that_is_down_is_re
     assert set(configs(plays)) == {*PLANES, "cp4", "cp5", "w1"}
     assert all("server cp5 10.0.0.25:6443" in text for text in configs(plays).values())
     output = " ".join(plays.output.split())
-    assert "keeps the previous control planes" in output[output.index("Proxies | Report them") :]
+    assert "keeps the previous control plane nodes" in output[output.index("Proxies | Report them") :]

@@ -29,7 +29,7 @@ def backends(plays: Rehearsal, host: str) -> list[list[str]]:
 
 
 def reports(plays: Rehearsal, host: str) -> bool:
-    end = " ".join(plays.output.rpartition("Report the nodes that keep the previous control planes")[2].split())
+    end = " ".join(plays.output.rpartition("Report the nodes that keep the previous control plane nodes")[2].split())
     return host in end.partition("PLAY RECAP")[0] and "quorum.kubeadm.site" in end
 
 

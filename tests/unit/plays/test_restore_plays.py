@@ -141,7 +141,7 @@ def test_a_snapshot_on_the_controller_reaches_every_member_and_no_copy_outlives_
     given = {(call.arguments["state"], call.arguments["snapshot"]) for call in plays.of("etcd_restore")}
     assert given == {("examined", ""), ("prepared", str(copy))}, plays.output
     assert sorted(done(plays)) == [("etcd_restore prepared", name) for name in PLANES]
-    assert f"To be restored: {source} on the controller" in plays.output
+    assert f"To be restored: {source} on the Ansible host" in plays.output
     assert source.exists()
     assert not copy.parent.exists()
     assert not plays.of("snapshot_fetch")
@@ -181,7 +181,7 @@ def test_missing_key_and_wrong_clock_are_refused_before_anything_stops(plays: Re
     rotated(plays)
     assert plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS, *mode) != 0
     assert "secretbox:key1, which is missing" in plays.output
-    assert "the controller's clock" in plays.output
+    assert "the Ansible host's clock" in plays.output
     assert done(plays) == []
 
 

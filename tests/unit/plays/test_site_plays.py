@@ -545,7 +545,7 @@ def test_no_control_plane_joins_if_another_one_cannot_get_its_images(make: Make)
     plays.variables = {"kube_cni": "none", "containerd_config": {"root": "/data/100% full"}}
     plays.answers["bundle_images"] = plays.answers["release_images"] = {"cp3": {"failed": True, "msg": "no image"}}
     assert plays.play("site") == 2, plays.output
-    assert "No control plane joins, because cp3 failed" in plays.output
+    assert "No control plane node joins, because cp3 failed" in plays.output
     assert not [action for action in actions(plays) if action.startswith("join cp")]
     written = "".join(
         file.get("content", "") for call in plays.of("host_config", "w1") for file in call.arguments.get("files", ())

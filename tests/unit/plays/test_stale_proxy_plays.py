@@ -55,7 +55,7 @@ def test_a_run_is_refused_before_its_first_change(
 ) -> None:
     plays = with_stale_worker(rehearsal(tmp_path))
     assert plays.play(*command.split()) != 0
-    assert "w1: its proxy has missed a change of the control planes, and loses the API when cp1" in refusal(plays)
+    assert "w1: its proxy has missed a change of the control plane nodes, and loses the API when cp1" in refusal(plays)
     assert "quorum.kubeadm.repair_node" in plays.output
     assert [len(plays.of("node_info", name)) for name in ("w1", "w2")] == [1, 1]
 

@@ -64,7 +64,7 @@ def test_a_version_that_cannot_be_reached_is_refused(plays: Rehearsal) -> None:
 def test_the_snapshot_comes_first_and_the_leader_of_etcd_last(plays: Rehearsal, tmp_path: Path) -> None:
     words = ("-e", f"kube_version={NEW}")
     assert plays.play("upgrade", *words, "--check") == 0, plays.output
-    for planned in (f"Upgrade {OLD} -> {NEW}", "3 control planes and 1 worker to upgrade", "etcd 2 of 3 voters"):
+    for planned in (f"Upgrade {OLD} -> {NEW}", "3 control plane nodes and 1 worker to upgrade", "etcd 2 of 3 voters"):
         assert planned in plays.output
     assert not plays.of("etcd_snapshot") + plays.of("upgrade_record")
     plays.play("upgrade", *words)

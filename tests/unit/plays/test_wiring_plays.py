@@ -47,7 +47,7 @@ def test_a_new_cluster_stops_when_its_first_control_plane_fails(tmp_path: Path) 
     plays.settle()
     plays.answers["host_config"]["cp1"] = {"failed": True, "msg": "disk full"}
     assert plays.play("site") == 2, plays.output
-    assert "The first control plane, cp1, has failed" in " ".join(plays.output.split())
+    assert "The first control plane node, cp1, has failed" in " ".join(plays.output.split())
     assert not plays.of("kubeadm")
 
 

@@ -49,5 +49,7 @@ class Step(PlanAction):
         if problem and reached and servers and not reaches_any(servers, options["timeout"], LISTENING):
             problem = ""
         if problem and os.path.exists(path) and path != run_kubeconfig.path():
-            self.messages.warning(f"{path} cannot be used: {problem}. This run uses a control plane's credentials.")
+            self.messages.warning(
+                f"{path} cannot be used: {problem}. This run uses a control plane node's credentials."
+            )
         return {"reached": reached, "needs_credentials": bool(problem)}

@@ -80,7 +80,7 @@ def check_ansible_version(version: Mapping[str, Any], root: Path = specs.PLAYBOO
         command = f"python3 -m venv ~/ansible && . ~/ansible/bin/activate && pip install 'ansible-core>={minimum}'"
     raise RefusedError(
         f"quorum.kubeadm requires ansible-core {minimum} or newer. Nothing was changed",
-        where="the controller",
+        where="the Ansible host",
         found=f"ansible-core {version['full']}",
         next_step=NextStep(f"{advice}, then ", Rerun().saying("run the playbook again"), f": {command}"),
     )

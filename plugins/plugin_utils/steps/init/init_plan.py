@@ -120,7 +120,7 @@ def keys_text(keys: Mapping[str, KeyProbe]) -> str:
     rows = [(f"  {host}", shown) for host, probe in keys.items() for shown in set(map(fingerprint, probe.lines))]
     return "\n".join(
         [
-            "This controller does not know these SSH host keys:",
+            "The Ansible host does not know these SSH host keys:",
             *aligned(rows),
             f"Compare them with what each machine prints on its console: {SHOW_FINGERPRINTS}",
             "If they match, this command accepts exactly these keys:",
@@ -138,7 +138,9 @@ def access_notes(proposal: Proposal) -> list[str]:
         return []
     if any(not one.login.server or one.login.server in addresses[host] for host, one in servers.items()):
         return []
-    return ["SSH does not arrive at the node addresses. kubectl needs a route to them, or must run on a control plane."]
+    return [
+        "SSH does not arrive at the node addresses. kubectl needs a route to them, or must run on a control plane node."
+    ]
 
 
 def next_command(playbook: Playbook, machines: Sequence[InspectedMachine], arguments: Mapping[str, Any]) -> str:

@@ -44,7 +44,7 @@ class Step(PlanAction):
         planes, chosen = options["control_planes"], as_names(options["nodes"])
         if len(chosen) > 1 or not set(chosen) <= set(planes):
             raise InputError(
-                "The settings must come from one control plane",
+                "The settings must come from one control plane node",
                 where="nodes",
                 found=", ".join(chosen),
                 next_step=NextStep(f"Name one of {', '.join(planes)}: ", Rerun(nodes=planes[0])),

@@ -77,7 +77,7 @@ OPTIONS: dict[str, Any] = {
 def plan(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> dict[str, Any]:
     if options["first"] not in options["control_planes"]:
         raise InputError(
-            "The restore has to start on a control plane",
+            "The restore has to start on a control plane node",
             where="restore_host",
             found=options["first"],
             next_step=Rerun(restore_host="HOST").saying(

@@ -55,7 +55,7 @@ def report_lines(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> lis
             "etcd is running on the restored data, but the Kubernetes API does not respond",
             found="; ".join([str(options["cluster"].get("msg") or "no response"), *problems]),
             next_step=NextStep(
-                "Check the kube-apiserver logs on the control planes. Then run: ", join_steps("; ", plan["next"])
+                "Check the kube-apiserver logs on the control plane nodes. Then run: ", join_steps("; ", plan["next"])
             ),
         )
     if not is_restore:

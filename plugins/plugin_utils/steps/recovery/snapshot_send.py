@@ -37,7 +37,7 @@ class Step(PlanAction):
         except OSError as exc:
             step = NextStep("Check that the file is still there, ", THEN_RERUN)
             raise InputError(
-                "The controller cannot read the snapshot", where=options["src"], found=str(exc), next_step=step
+                "The Ansible host cannot read the snapshot", where=options["src"], found=str(exc), next_step=step
             ) from exc
         folder = self._make_tmp_path()
         try:

@@ -28,7 +28,7 @@ class Step(PlanAction):
         if not any(control_plane.get("api") for control_plane in options["others"]):
             raise RefusedError(
                 f"It is not safe to remove {task_vars['inventory_hostname']} now",
-                where="the other control planes",
+                where="the other control plane nodes",
                 found="none of their API servers responds",
                 next_step=NextStep("Repair one of them, ", THEN_RERUN),
             )

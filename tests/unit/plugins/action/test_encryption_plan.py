@@ -57,7 +57,7 @@ def test_a_host_without_a_result_is_refused_by_name() -> None:
 
 
 def test_a_control_plane_outside_the_inventory_is_refused() -> None:
-    with pytest.raises(RefusedError, match="all control planes") as caught:
+    with pytest.raises(RefusedError, match="all control plane nodes") as caught:
         decide("begin", {name: key_result("key1") for name in HOSTS}, nodes=[*HOSTS, "cp10"])
     assert caught.value.where == "cp10"
 

@@ -77,7 +77,7 @@ def test_external_etcd_needs_no_etcd_ca(planned: Plan) -> None:
 
 
 def test_archive_of_an_etcd_machine_is_refused(planned: Plan) -> None:
-    assert "archive of a control plane" in refusal(planned, {name: PKI[name] for name in ETCD_CA}, hosts=EXTERNAL)
+    assert "archive of a control plane node" in refusal(planned, {name: PKI[name] for name in ETCD_CA}, hosts=EXTERNAL)
 
 
 def test_retired_key_is_used_and_never_returned(planned: Plan) -> None:
@@ -98,7 +98,7 @@ def test_missing_key_is_refused_even_without_the_confirmation(planned: Plan, los
     ("options", "text"),
     [
         ({"encryption_at_rest": False}, "kube_control_plane_encryption_at_rest: true"),
-        ({"skew": 86400}, "the controller's clock"),
+        ({"skew": 86400}, "the Ansible host's clock"),
         ({"acknowledge": ""}, "-e confirm=lost-cp1,cp2"),
         ({"snapshot": ""}, "-e snapshot=PATH"),
         ({"snapshot": __file__}, "not a complete etcd snapshot"),

@@ -60,7 +60,7 @@ def planned(path: Path | str, cp1: Mapping[str, Any] | None = None, **changed: A
 
 def test_the_preview_describes_the_file_and_changes_nothing(snapshot: Path) -> None:
     plan, text = planned(snapshot)
-    assert f"{snapshot} on the controller, 3997728 bytes, revision {REVISION} with 587 keys, taken 2026-12-20" in text
+    assert f"{snapshot} on the Ansible host, 3997728 bytes, revision {REVISION} with 587 keys, taken 2026-12-20" in text
     assert f"-e snapshot={snapshot} -e confirm={CONFIRM}\n" in text
     assert (plan["refusals"], plan["groups"]) == ([], {})
 
@@ -78,7 +78,7 @@ def test_every_member_gets_a_copy(snapshot: Path, monkeypatch: pytest.MonkeyPatc
 def test_different_files_on_a_host_and_the_controller_need_a_choice(snapshot: Path) -> None:
     other = {"snapshot": {**SNAPSHOT, "path": str(snapshot)}}
     (refusal,) = planned(snapshot, other)[0]["refusals"]
-    assert "cp1, the controller have different files" in refusal
+    assert "cp1, the Ansible host have different files" in refusal
     assert "-e snapshot_host=cp1" in refusal
     assert "-e snapshot_host=localhost" in refusal
     assert planned(snapshot, other, snapshot_host="cp1")[0]["sha256"] == SNAPSHOT["sha256"]
@@ -114,7 +114,7 @@ def test_a_file_that_is_not_a_snapshot_is_refused(snapshot: Path, content: bytes
     snapshot.with_name("own.gz").write_bytes(gzip.compress(b"data"))
     snapshot.with_name("cut.db").write_bytes(content[: 1 << 20])
     (refusal,) = planned(snapshot.parent / name, acknowledge=CONFIRM)[0]["refusals"]
-    assert found in refusal.partition("the controller: ")[2]
+    assert found in refusal.partition("the Ansible host: ")[2]
 
 
 def test_the_manifest_must_match_unless_it_is_unusable(snapshot: Path) -> None:

@@ -132,7 +132,7 @@ def test_workers_are_not_upgraded_before_the_control_planes() -> None:
 
 def test_the_plan_names_the_operation() -> None:
     text = planned(inspection(NEW), RollingRestart(NEW, ["w1"])).text()
-    assert text.startswith(f"Rolling restart of Kubernetes {NEW}: 0 control planes and 1 worker to restart")
+    assert text.startswith(f"Rolling restart of Kubernetes {NEW}: 0 control plane nodes and 1 worker to restart")
     text = planned(inspection(NEW), ContainerdUpgrade(NEW, nodes=["w1"])).text(200)
     assert text.startswith("Upgrade containerd to 2.")
     assert "upgrade containerd and runc" in text

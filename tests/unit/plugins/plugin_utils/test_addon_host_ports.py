@@ -170,7 +170,7 @@ def test_one_closed_node_fails_every_attempt_of_the_proof() -> None:
     for _retry in range(3):
         obstacle = proof.attempt()
         assert obstacle
-        assert (obstacle.status, obstacle.found) == ("fail", f"the controller cannot connect to {closed}:80: refused")
+        assert (obstacle.status, obstacle.found) == ("fail", f"the Ansible host cannot connect to {closed}:80: refused")
         assert "hostPort" in obstacle.next_step
 
 

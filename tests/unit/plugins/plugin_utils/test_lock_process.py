@@ -149,7 +149,7 @@ def test_an_expired_admin_conf_does_not_stop_its_renewal(world: Controller) -> N
     world.begin()
     world.api.on("*", reply(401))
     held = world.keeper(repairs_credentials=True, run_kubeconfig=str(world.kubeconfig)).acquire()
-    assert (held["level"], "only valid on this controller" in held["warning"]) == ("controller", True)
+    assert (held["level"], "only valid on this Ansible host" in held["warning"]) == ("controller", True)
 
 
 def test_an_api_server_without_etcd_is_an_outage_until_it_rejects_only_this_run(world: Controller) -> None:
@@ -228,7 +228,8 @@ def test_an_unreachable_api_is_recorded_and_retried(world: Controller) -> None:
     held = keeper.acquire()
     assert held["level"] == "controller"
     assert (
-        "Until the API responds, the lock is only valid on this controller. No API endpoint answered" in held["warning"]
+        "Until the API responds, the lock is only valid on this Ansible host. No API endpoint answered"
+        in held["warning"]
     )
     world.api.down = False
     keeper.renew()

@@ -103,7 +103,7 @@ def test_a_rule_that_promtool_rejects_names_the_users_file(file: Path, tmp_path:
     writer = Files(host)
     with pytest.raises(CommandError, match="could not parse expression") as failure:
         writer.validate(writer.plan([], [spec], []))
-    assert failure.value.next_step == f"Correct {file} on the controller"
+    assert failure.value.next_step == f"Correct {file} on the Ansible host"
 
 
 def test_the_built_in_rules_pass_the_checks() -> None:

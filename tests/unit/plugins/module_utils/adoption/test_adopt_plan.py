@@ -86,7 +86,7 @@ def test_check_mode_gets_no_group_that_changes_a_host() -> None:
 def test_the_inventory_must_have_the_nodes_under_their_names() -> None:
     plane, worker = nodes()
     assert "the node w1 (10.0.0.41) is not in the inventory" in refusals(request(plane))
-    assert "no host is a kubeadm control plane" in refusals(request(worker))
+    assert "no host is a kubeadm control plane node" in refusals(request(worker))
     assert refusals(request(plane, unread={"w1": "timeout"})) == "w1: it could not be read: timeout"
     assert "other: it is the node w1" in refusals(
         subject.AdoptionRequest({"cp1": plane.survey(), "other": worker.survey()})

@@ -68,7 +68,7 @@ INVENTORY = {"all": ["cp1", "w1", "x1"], "kube_control_plane": ["cp1"], "kube_no
         (["kube_node"], {}, {"unreadable": "hosts is in UTF-16-LE"}, "UTF-16", "as UTF-8"),
         (["kube_node"], INVENTORY, {"limit": "x1"}, "--limit x1 excludes all hosts of kube_node", "w1"),
         (["cp1", "w1"], INVENTORY, {"limit": "x1"}, "--limit x1 excludes all hosts of cp1, w1", "cp1, w1"),
-        (["localhost"], INVENTORY, {"limit": "cp1"}, "--limit cp1 excludes the controller", "without --limit"),
+        (["localhost"], INVENTORY, {"limit": "cp1"}, "--limit cp1 excludes the Ansible host", "without --limit"),
         (["kube_lb"], INVENTORY, {}, "No host is in kube_lb", "kube_lb"),
         (["kube_lb"], {"all": ["a"], "balancers": [], "lbs": ["a"]}, {}, "lbs: did you mean kube_lb?", "Rename"),
         (["cp9"], INVENTORY, {}, "cp9 is not in the inventory", "Correct the name"),

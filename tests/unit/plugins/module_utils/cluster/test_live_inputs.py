@@ -88,7 +88,7 @@ CHANGED: dict[str, tuple[dict[str, Any], str, str, str]] = {
     "etcd": (
         {"external_etcd": True},
         FATAL,
-        "the inventory has etcd on dedicated machines, the running cluster has it on the control planes",
+        "the inventory has etcd on dedicated machines, the running cluster has it on the control plane nodes",
         BACK,
     ),
     "kube_control_plane_etcd_external": (

@@ -61,7 +61,7 @@ def test_external_etcd_and_both_families_are_cut_off_but_no_local_address() -> N
     ("changed", "reason"),
     [
         ({"addresses": ("192.0.2.2", VIP)}, "holds the VIP"),
-        ({"ssh_client": "192.0.2.2"}, "the controller could be cut off"),
+        ({"ssh_client": "192.0.2.2"}, "the Ansible host could be cut off"),
         ({"ssh_port": 0}, "is not reached over SSH"),
         ({"nft_problem": "command not found"}, "nft cannot load the rules: command not found"),
     ],

@@ -222,7 +222,7 @@ def test_slower_settings_make_longer_gaps() -> None:
     [
         ("control-plane", "", "There is no such drill"),
         ("", "", "No drill was specified"),
-        ("api_server", "w1", "w1 is not a control plane"),
+        ("api_server", "w1", "w1 is not a control plane node"),
     ],
 )
 def test_an_unknown_drill_or_host_is_refused(name: str, host: str, reason: str) -> None:

@@ -168,7 +168,7 @@ def test_configurations_that_differ_otherwise_are_refused() -> None:
 
 
 def test_servers_without_a_common_key_are_refused() -> None:
-    with pytest.raises(RefusedError, match="No control plane has all the keys"):
+    with pytest.raises(RefusedError, match="No control plane node has all the keys"):
         subject.plan_rotation([server("cp1", "key1"), server("cp2", "key2")])
 
 

@@ -187,11 +187,11 @@ def test_services_need_kube_proxy_or_a_pod_network_that_serves_them(provider: st
 
 
 def test_what_cannot_be_made_stops_the_run() -> None:
-    problem = {"what": "The controller cannot download cilium", "where": "https://x", "found": "", "next": "Bring it"}
+    problem = {"what": "The Ansible host cannot download cilium", "where": "https://x", "found": "", "next": "Bring it"}
     (finding,) = check_pod_network(
         {"values": {"kube_cni": "cilium", "kube_proxy": False}, "problem": problem}, new=True
     )
-    assert (finding.level, finding.found) == (FATAL, "The controller cannot download cilium: https://x")
+    assert (finding.level, finding.found) == (FATAL, "The Ansible host cannot download cilium: https://x")
     assert finding.next_step == "Bring it"
 
 

@@ -299,7 +299,7 @@ def test_a_shutdown_goes_from_the_workers_to_the_load_balancers() -> None:
         "  1. Take a backup and verify it",
         "  2. Cordon api1, w1",
         "  3. Power off the workers and monitors: mon1, w1",
-        "  4. Power off the control planes: api1",
+        "  4. Power off the control plane nodes: api1",
         "  5. Power off the etcd machines: etcd1",
         "  6. Power off the load balancers: lb1",
     ]

@@ -107,13 +107,13 @@ def test_fault_23_control_plane_counts_when_one_begins(names: tuple[str, ...]) -
 def test_fault_23_even_count_that_nobody_joins_is_told() -> None:
     world = existing()
     world.drop("cp1")
-    assert "2 control planes tolerate the loss of 0" in world.only_finding("control-planes", "warning").found
+    assert "2 control plane nodes tolerate the loss of 0" in world.only_finding("control-planes", "warning").found
 
 
 def test_fault_23_even_count_that_is_asked_for() -> None:
     world = existing()
     world.add("cp4", "control_plane", "10.0.0.24")
-    assert "4 control planes tolerate the loss of 1, the same as 3" in world.only_finding("control-planes").found
+    assert "4 control plane nodes tolerate the loss of 1, the same as 3" in world.only_finding("control-planes").found
 
 
 def test_fault_30_site_never_upgrades_and_says_how() -> None:

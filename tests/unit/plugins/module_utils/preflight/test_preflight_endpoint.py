@@ -26,7 +26,7 @@ def test_one_machine_is_its_own_endpoint() -> None:
     world = one_machine()
     assert fatal(world) == []
     warning = world.only_finding("endpoint", "warning")
-    assert "no other control plane can join yet" in warning.found
+    assert "no other control plane node can join yet" in warning.found
     assert "also add the host to kube_lb, set kube_vip to an unused address" in warning.next_step
     world.node_of("cp1")
     world.answers(ADDRESSES["cp1"])
@@ -45,7 +45,7 @@ def test_another_control_plane_cannot_join_it() -> None:
     world.node_of("cp1")
     world.answers(ADDRESSES["cp1"])
     world.add("cp2", "control_plane", ADDRESSES["cp2"])
-    assert "this endpoint allows only one control plane" in world.only_finding("node-ip").next_step
+    assert "this endpoint allows only one control plane node" in world.only_finding("node-ip").next_step
 
 
 def test_an_address_of_a_machine_is_no_vip_for_several() -> None:

@@ -206,7 +206,7 @@ def test_what_cannot_be_managed_is_left_to_the_user() -> None:
 def test_a_controller_outside_is_named() -> None:
     world = closed(blank(), "ufw", "lb1", client="198.51.100.7", kube_host_firewall="manage")
     finding = world.only_finding("firewall", "warning")
-    assert "blocks this controller (198.51.100.7) from reaching the API on port 6443" in finding.found
+    assert "blocks the Ansible host (198.51.100.7) from reaching the API on port 6443" in finding.found
     assert finding.next_step == "Add 198.51.100.7 to kube_host_firewall_clients"
     world.hosts["lb1"]["firewall"]["kube_host_firewall_clients"] = ["198.51.100.0/24"]
     assert not world.findings("firewall")
@@ -286,7 +286,7 @@ def test_without_load_balancers_a_controller_outside_is_named() -> None:
     for name in BALANCERS:
         world.drop(name)
     finding = world.only_finding("firewall", "warning")
-    assert "this controller (198.51.100.7) from reaching the API on port 6443" in finding.found
+    assert "the Ansible host (198.51.100.7) from reaching the API on port 6443" in finding.found
 
 
 @pytest.mark.parametrize(

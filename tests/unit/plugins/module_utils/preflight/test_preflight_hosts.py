@@ -255,7 +255,7 @@ def test_fault_34_controllers_own_clock_is_told() -> None:
     world = blank()
     for name in world.hosts:
         world.hosts[name] |= {"sent": 500.0, "received": 500.4}
-    assert "500 s ahead of this controller's" in world.only_finding("clock", "warning").found
+    assert "500 s ahead of the Ansible host's" in world.only_finding("clock", "warning").found
 
 
 def test_fault_34_no_time_service() -> None:

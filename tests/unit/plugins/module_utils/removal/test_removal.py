@@ -91,7 +91,7 @@ def test_what_was_confirmed_is_allowed_and_said_aloud() -> None:
 def test_the_last_control_plane_stays_also_with_an_external_etcd() -> None:
     outside = Removal(planes=("cp1", "cp2"), etcd=("e1", "e2", "e3"))
     assert fatal(outside.ask("cp2")) == []
-    assert "cp1 is the only control plane" in str(outside.ask("cp2").findings)
+    assert "cp1 is the only control plane node" in str(outside.ask("cp2").findings)
     outside.silent.add("cp1")
     assert "no API server responds except on cp2" in fatal(outside.ask("cp2"))[0]
 

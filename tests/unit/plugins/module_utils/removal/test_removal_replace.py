@@ -60,7 +60,7 @@ def test_a_living_machine_and_one_of_another_name_joins_first() -> None:
 
 def test_the_only_control_plane_is_replaced_by_one_that_joins_first() -> None:
     plan = Removal(planes=("cp1",), more={"control_plane": ("cp2",)}).ask("cp1", replacement="cp2")
-    assert fatal(plan) == ["it is the only control plane, so cp2 must join before it can be replaced"]
+    assert fatal(plan) == ["it is the only control plane node, so cp2 must join before it can be replaced"]
     plan = Removal(planes=("cp1", "cp2")).ask("cp1", replacement="cp2")
     assert (fatal(plan), plan.turn) == ([], "last")
     # There is no other host through which the old machine could be removed.

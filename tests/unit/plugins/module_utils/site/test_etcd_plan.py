@@ -384,7 +384,7 @@ def test_fault_13_a_dead_machine_is_replaced_by_another() -> None:
 def test_stacked_members_are_not_taken_out_by_name() -> None:
     world = World().running(*PLANES, *WORKERS)
     world.rules["etcd_remove"] = ["cp3"]
-    assert "cp3: etcd runs on the control planes" in refusal(world)
+    assert "cp3: etcd runs on the control plane nodes" in refusal(world)
 
 
 def stacked_with(*rows: dict[str, Any]) -> World:

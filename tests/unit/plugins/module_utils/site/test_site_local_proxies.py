@@ -118,7 +118,7 @@ def test_a_loopback_vip_is_refused_in_favor_of_the_setting(address: str) -> None
     [
         ("api.example.com", ["10.0.0.21", "10.0.0.22", "10.0.0.23"], ""),
         ("api.example.com", ["10.0.0.21", "10.0.0.22", "10.0.0.9"], "no address of cp3 and resolves to 10.0.0.9"),
-        ("api.example.com", [], "warning: on the controller, api.example.com does not resolve"),
+        ("api.example.com", [], "warning: on the Ansible host, api.example.com does not resolve"),
         ("api.example.com:443", [], "fatal: kube_control_plane_endpoint uses port 443"),
         (LOCAL, [], "fatal: kube_control_plane_endpoint is 127.0.0.1"),
     ],

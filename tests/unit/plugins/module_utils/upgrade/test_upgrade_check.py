@@ -342,7 +342,7 @@ def test_without_load_balancers_none_is_asked() -> None:
     assert findings_of(case(balancers=())) == []
 
 
-@pytest.mark.parametrize(("count", "lacking"), [(1, "one control plane"), (2, "2 etcd members")])
+@pytest.mark.parametrize(("count", "lacking"), [(1, "one control plane node"), (2, "2 etcd members")])
 def test_fewer_than_three_control_planes_have_a_gap(count: int, lacking: str) -> None:
     names = PLANES[:count]
     alone = UpgradeCase(nodes=(*map(plane, names), worker("w1")), target=TARGET, etcd=etcd(names))

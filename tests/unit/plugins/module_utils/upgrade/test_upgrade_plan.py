@@ -105,7 +105,7 @@ def test_nodes_never_lets_a_worker_overtake_a_control_plane() -> None:
     assert canary.values["later"] == ["cp2", "cp1", "w1"]
     (finding,) = planned(inspection(), nodes=("cp3", "w1")).findings
     assert (finding.level, finding.host, finding.check) == (FATAL, "cp1, cp2", "skew")
-    assert finding.next_step == "Upgrade the control planes first: -e nodes=cp1,cp2"
+    assert finding.next_step == "Upgrade the control plane nodes first: -e nodes=cp1,cp2"
     given = inspection(NEW)
     given.api["cluster"]["nodes"][-1]["kubelet_version"] = OLD
     last = planned(given, nodes=("w1",))
@@ -235,7 +235,7 @@ def test_findings_of_the_hosts_are_in_the_same_report() -> None:
 def test_the_plan_for_a_person() -> None:
     text = planned(inspection()).text(160)
     assert text.splitlines()[0] == (
-        f"Upgrade {OLD} -> {NEW}, etcd {NEW_ETCD}: 3 control planes and 1 worker to upgrade, "
+        f"Upgrade {OLD} -> {NEW}, etcd {NEW_ETCD}: 3 control plane nodes and 1 worker to upgrade, "
         "0 done, 0 to return to service, 0 later."
     )
     first = next(line for line in text.splitlines() if line.startswith("cp2"))

@@ -97,7 +97,7 @@ def test_nodes_of_this_run_and_control_planes_must_pass(name: str) -> None:
     ("zones", "rows"),
     [
         (("a", "b"), [("ok", "cp1, cp2", "spread over a, b")]),
-        (("a", "a"), [("warn", "cp1, cp2", "all control planes are in a")]),
+        (("a", "a"), [("warn", "cp1, cp2", "all control plane nodes are in a")]),
         (("a", ""), [("ok", "cp1, cp2", "spread over a")]),
         (("", ""), []),
     ],
