@@ -26,6 +26,14 @@ SOURCE_GUIDES = (
     "tests/README.md",
     "tests/faults/README.md",
 )
+# Kubernetes has controllers too, so this finds only the phrases that are about a machine.
+OLD_TERMS = re.compile(
+    r"\bon (?:the|this) controller\b(?![ -]manager)|\bcontrol planes\b"
+    r"|\b(?:a|another|each|every|first|one) control plane\b(?! (?:node|component|endpoint))",
+    re.IGNORECASE,
+)
+# Rewording a message of a program that is installed on hosts would make `site` replace that program.
+QUOTED_FROM_HOST_PROGRAMS = ("If the control planes have not started yet",)
 
 
 @rule(generate.PAGES)
@@ -145,6 +153,15 @@ def test_files_of_the_controller_are_found(path: Path) -> None:
 def test_measured_times_stand_in_the_measurements_alone(path: Path) -> None:
     text = figures.README_PART.sub("", path.read_text())
     assert not pages.measured(text), f"{where(path)}: {pages.measured(text)}; they belong into docs/measurements.md"
+
+
+@pytest.mark.parametrize("name", generate.PAGES)
+def test_generated_pages_use_the_terms_of_the_manual(name: str) -> None:
+    """The machine that runs Ansible is the "Ansible host", and a machine of the control plane is a "node"."""
+    text = " ".join((DOCS / name).read_text().split())
+    for quotation in QUOTED_FROM_HOST_PROGRAMS:
+        text = text.replace(quotation, "")
+    assert not OLD_TERMS.findall(text)
 
 
 def test_every_variable_is_in_one_page() -> None:
