@@ -28,6 +28,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import (
     tls_context,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.kubeconfig import load
+from tests.unit.doubles.killed import Killed
 
 Object = dict[str, Any]
 NUMBERS = itertools.count()
@@ -45,10 +46,6 @@ VERSIONS = {
     "ValidatingWebhookConfiguration": "admissionregistration.k8s.io/v1",
 }
 CLUSTER_SCOPED = ("Namespace", "Node", "ClusterRole", "StorageClass", "IngressClass", "ValidatingWebhookConfiguration")
-
-
-class KilledError(Exception):
-    """The run was killed."""
 
 
 @dataclass
@@ -74,7 +71,7 @@ class World:
 
     def send(self, endpoint: str, request: Request) -> Response:
         if request.method != "GET" and "dryRun" not in request.target and len(self.writes) == self.survives:
-            raise KilledError
+            raise Killed
         self.requests.append(request)
         return self._transport.send(endpoint, request)
 

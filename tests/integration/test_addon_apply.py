@@ -20,7 +20,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import ObjectRef
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, KubeadmError, RefusedError
-from tests.integration.addon_cluster import KilledError, Object, World
+from tests.integration.addon_cluster import Object, World
+from tests.unit.doubles.killed import Killed
 
 DEFAULT = "storageclass.kubernetes.io/is-default-class"
 PASSWORD, OLD_PASSWORD = 'n3w "pass" word/&ü', "0ld-password-value"
@@ -178,7 +179,7 @@ def test_a_run_killed_at_any_write_is_finished_by_the_next(kubeconfig: Path, kil
         world.survives = survives
         try:
             world.site(release(world, killed))
-        except KilledError:
+        except Killed:
             assert state(world) == "applying"
         else:
             world.clean_up()

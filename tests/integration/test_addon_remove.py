@@ -15,7 +15,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.conditions i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import LABEL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.rendered import RenderedAddon
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError, KubeadmError, RefusedError
-from tests.integration.addon_cluster import KilledError, Object, World
+from tests.integration.addon_cluster import Object, World
+from tests.unit.doubles.killed import Killed
 
 PORTS = {"ports": [{"port": 443}]}
 
@@ -91,7 +92,7 @@ def test_a_run_killed_at_any_write_is_finished_by_the_next(kubeconfig: Path) -> 
         try:
             world.remove()
             break
-        except KilledError:
+        except Killed:
             world.survives = None
             assert world.remove().has_work
             assert world.record() is None

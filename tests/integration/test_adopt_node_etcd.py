@@ -36,15 +36,12 @@ from tests.integration.certificates import Authority
 from tests.integration.etcd_cluster import eventually
 from tests.integration.servers import program
 from tests.unit import foreign_etcd
+from tests.unit.doubles.killed import Killed
 from tests.unit.doubles.processes import STATIC_UID
 from tests.unit.hand_built import VERSION
 
 SERVICE, POD, SECONDS = etcd_files.SERVICE, etcd_files.POD, 120
 PKI, SSL = environment.PKI, foreign_etcd.SSL
-
-
-class KilledError(Exception):
-    """The run ends here."""
 
 
 def as_variables(flags: dict[str, str]) -> dict[str, str]:
@@ -119,7 +116,7 @@ class Machine(Host):
             return super().run(argv, timeout)
         if argv[1] == self.kill_before:
             self.kill_before = ""
-            raise KilledError
+            raise Killed
         with self.lock:
             if argv[-1] == "etcd.service" and argv[1] in ("start", "stop", "restart"):
                 self.is_started = argv[1] != "stop"
@@ -239,7 +236,7 @@ def test_members_keep_their_identity_and_data_through_an_interrupted_conversion_
     for machine, point in zip(machines, kill_points, strict=True):
         if point:
             machine.kill_before = point
-            with pytest.raises(KilledError):
+            with pytest.raises(Killed):
                 convert(machine, ca, is_stacked=is_stacked)
             assert set(names_by_id(apis)) == set(before), "the member runs wherever the switch stops"
         convert(machine, ca, is_stacked=is_stacked)
@@ -247,7 +244,7 @@ def test_members_keep_their_identity_and_data_through_an_interrupted_conversion_
 
     steps = EtcdSteps(machines[0], [], url=machines[0].url)
     machines[0].kill_before = "daemon-reload"
-    with pytest.raises(KilledError):
+    with pytest.raises(Killed):
         steps.reach("etcd_reverted", check_mode=False)
     for state in ("etcd_reverted", "etcd_absent"):
         steps.reach(state, check_mode=False)

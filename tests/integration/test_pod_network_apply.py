@@ -13,8 +13,9 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.names import RECORDS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.network_record import apply_network, remove_recorded
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import read_records
-from tests.integration.addon_cluster import KilledError, Object, World
+from tests.integration.addon_cluster import Object, World
 from tests.integration.conftest import Run
+from tests.unit.doubles.killed import Killed
 
 RECORD = f"{RECORDS}/quorum-pod-network-cilium"
 
@@ -83,7 +84,7 @@ def test_an_upgrade_prunes_after_the_rollout(world: World) -> None:
 
 def test_what_a_killed_run_has_created_is_removed_with_the_network(world: World) -> None:
     world.survives = 5
-    with pytest.raises(KilledError):
+    with pytest.raises(Killed):
         apply_network(world.start()[0], "cilium", "1.0.0", cilium(world, l7=True), 5)
     steps = [f"delete DaemonSet {world.name}/envoy", "delete ConfigMap kube-system/quorum-pod-network-cilium"]
     assert remove_recorded(world.start(check=True)[0], "cilium", cilium(world, l7=False), 5) == steps

@@ -29,14 +29,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.invent
     key_path,
 )
 from tests.unit.doubles.clock import FakeClock
+from tests.unit.doubles.killed import Killed
 
 NOW = datetime(2026, 11, 28, 12, 0, tzinfo=timezone.utc)
 STACKED = ("control_plane", "etcd")
 PODS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
-
-
-class KilledError(Exception):
-    """The run was killed."""
 
 
 @dataclass
@@ -77,7 +74,7 @@ class FakeRenewalHost:
 
     def _changes(self, what: str) -> None:
         if self.kill_at and len(self.changes) + 1 >= self.kill_at:
-            raise KilledError
+            raise Killed
         self.changes.append(what)
         self.tick += 1.0
 

@@ -46,10 +46,6 @@ EXTERNAL = {"cp1": ["control_plane"], "etcd1": ["etcd"], "etcd2": ["etcd"], "w1"
 SERVERS = ("apiserver.crt", "server.crt", "peer.crt", "kubelet-server-current.pem")
 
 
-class KilledError(BaseException):
-    """The host has lost power."""
-
-
 def _key_pem(key):
     form = serialization.PrivateFormat.TraditionalOpenSSL
     return key.private_bytes(issue.PEM, form, serialization.NoEncryption()).decode()

@@ -5,4 +5,4 @@
 
 
 class Killed(BaseException):
-    """Simulates SIGKILL, which the run cannot handle."""
+    """Simulates SIGKILL or a power cut, which the run cannot handle."""

@@ -21,6 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import core
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.cluster import addons
 from ansible_collections.quorum.kubeadm.plugins.modules import core_addons
 from tests.unit.doubles.api import ApiRequest, FakeApi
+from tests.unit.doubles.killed import Killed
 from tests.unit.upgrade_world import inspection, planned
 
 COREFILE = ".:53 {\n    health {\n       lameduck 5s\n    }\n    forward . /etc/resolv.conf\n    reload\n}\n"
@@ -29,10 +30,6 @@ PROXY = (
 )
 DNS, DAEMONS = WORKLOADS["coredns"], WORKLOADS["kube-proxy"]
 DEFAULTS = {name: option.get("default") for name, option in core_addons.SPEC.items()}
-
-
-class KilledError(Exception):
-    pass
 
 
 class Cluster(FakeApi):
@@ -153,8 +150,8 @@ def test_a_crashing_pod_stops_the_rollout_before_the_timeout() -> None:
 @pytest.mark.parametrize("write", range(8))
 def test_the_next_run_finishes_a_killed_one(write: int) -> None:
     cluster = Cluster()
-    cluster.on("P*", *[None] * write, KilledError(), None)
-    with pytest.raises(KilledError):
+    cluster.on("P*", *[None] * write, Killed(), None)
+    with pytest.raises(Killed):
         cluster.site(**EVERYTHING)
     cluster.site(**EVERYTHING)
     assert all(stock.RESTART_ANNOTATION in str(cluster.objects[path]) for path in (DNS, DAEMONS))

@@ -22,6 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.keepalived_con
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import read_foreign_vips
 from tests.hand_built_balancer import HAPROXY, INSTANCE, KEEPALIVED, PASSWORD, PORT, balancer_files
 from tests.unit.doubles.clock import FakeClock
+from tests.unit.doubles.killed import Killed
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
 
 VIP, MARK = "10.0.0.100", "# Kept by quorum.kubeadm.\n"
@@ -31,10 +32,6 @@ OWN_INSTANCE = (
 )
 OWN = [{"path": HAPROXY, "content": MARK}, {"path": KEEPALIVED, "content": MARK + OWN_INSTANCE, "mode": "0600"}]
 ORIGINALS = balancer_files(VIP, "eth0", {"cp1": "10.0.0.21"}, is_first=True)
-
-
-class KilledError(BaseException):
-    pass
 
 
 class Machine(FakeHost):
@@ -180,11 +177,11 @@ def test_a_kill_is_recorded_and_leaves_keepalived_a_health_port_and_the_original
 
     def systemctl(_argv: list[str]) -> Result:
         if not answers:
-            raise KilledError
+            raise Killed
         return answers.pop()
 
     machine.programs["systemctl"] = systemctl
-    with suppress(KilledError):
+    with suppress(Killed):
         machine.reach(BRIDGED, MANAGED, BRIDGED, ORIGINAL)
     assert files.is_switching(machine)
     assert files.read_state(machine) == ORIGINAL or machine.read_text(HAPROXY) == MARK

@@ -24,6 +24,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import (
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.node_files import MACHINE_FILES
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.static_pods import ALWAYS_ARCHIVED, ARCHIVED
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Result
+from tests.unit.doubles.killed import Killed
 from tests.unit.kubespray_node import (
     BIN,
     ETC,
@@ -36,10 +37,6 @@ from tests.unit.kubespray_node import (
 
 PKI, SECRET = f"{ETC}/pki", "hunter2"
 ROLLBACK = ("reverting", "restored", "absent")
-
-
-class KilledError(Exception):
-    pass
 
 
 @pytest.fixture
@@ -241,14 +238,14 @@ def killed_at(number: int, node: KubesprayNode, states: tuple[str, ...]) -> bool
 
     def counted(source: str, target: str) -> None:
         if next(remaining, None) is None:
-            raise KilledError
+            raise Killed
         rename(source, target)
 
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(os, "rename", counted)
         try:
             reach(node, *states)
-        except KilledError:
+        except Killed:
             return True
     return False
 

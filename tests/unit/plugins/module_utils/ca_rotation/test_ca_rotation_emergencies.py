@@ -22,8 +22,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations imp
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.security import ca_rotation_keys, ca_rotation_plan
 from tests.unit import rotation_world
+from tests.unit.doubles.killed import Killed
 from tests.unit.lease_server import DENIED
-from tests.unit.rotation_world import KilledError, World
+from tests.unit.rotation_world import World
 
 pytestmark = pytest.mark.usefixtures("no_syncs")
 
@@ -48,9 +49,9 @@ def interrupt(world, steps, **request):
 
     def kill():
         if next(numbers) == steps:
-            raise KilledError
+            raise Killed
 
-    with suppress(KilledError):
+    with suppress(Killed):
         world.run(kill, **request)
 
 

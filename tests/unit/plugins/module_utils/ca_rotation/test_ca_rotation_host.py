@@ -21,7 +21,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import expiry_of, same_ca
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
-from tests.unit.rotation_world import EXTERNAL, STACKED, KilledError, World
+from tests.unit.doubles.killed import Killed
+from tests.unit.rotation_world import EXTERNAL, STACKED, World
 
 pytestmark = pytest.mark.usefixtures("no_syncs")
 
@@ -83,7 +84,7 @@ def killed_at(monkeypatch, number):
 
     def dying(self, *arguments):
         if next(writes) == number:
-            raise KilledError
+            raise Killed
         write(self, *arguments)
 
     monkeypatch.setattr(CertificateFiles, "write", dying)
@@ -100,11 +101,11 @@ def test_a_power_loss_at_any_write_can_be_resumed(tmp_path, monkeypatch, number,
     killed_at(monkeypatch, number)
     try:
         world.run()
-    except KilledError:
+    except Killed:
         # A rollback starts from wherever the run has stopped.
         if then == "drop":
             world.run()
-    with suppress(KilledError):
+    with suppress(Killed):
         world.run(**{then: True})
     world.run(**{then: True})
     world.assert_works()

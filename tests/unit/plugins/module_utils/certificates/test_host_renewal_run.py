@@ -17,7 +17,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.host_r
     KubeletCredentials,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, RefusedError
-from tests.unit.fake_renewal_host import NOW, PODS, FakeRenewalHost, KilledError
+from tests.unit.doubles.killed import Killed
+from tests.unit.fake_renewal_host import NOW, PODS, FakeRenewalHost
 
 ENDED = KubeletCredentials(has_conf=True, rotated=True, expires=NOW - timedelta(hours=1))
 
@@ -82,7 +83,7 @@ def test_interrupted_run_is_finished_by_the_next(kubelet: KubeletCredentials | N
     assert count > 30
     for number in range(1, count + 1):
         fake = FakeRenewalHost(kubelet=kubelet, kill_at=number)
-        with pytest.raises(KilledError):
+        with pytest.raises(Killed):
             fake.run(STAGES)
         fake.kill_at = 0
         fake.run(STAGES)
@@ -96,7 +97,7 @@ def test_interrupted_run_is_finished_by_the_next(kubelet: KubeletCredentials | N
 
 def test_interrupted_run_does_not_renew_twice() -> None:
     fake = FakeRenewalHost(kill_at=9)
-    with pytest.raises(KilledError):
+    with pytest.raises(Killed):
         fake.run(STAGES)
     made = [change for change in fake.changes if change.startswith("renew ")]
     fake.kill_at = 0

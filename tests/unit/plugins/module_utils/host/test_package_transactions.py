@@ -21,6 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.package_transa
     PackageTransactions,
     read_finished_packages,
 )
+from tests.unit.doubles.killed import Killed
 from tests.unit.doubles.syncs import record_syncs
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
 from tests.unit.plugins.modules.test_package_holds import (  # noqa: F401 - fixtures
@@ -41,10 +42,6 @@ BOOT_ID = "/proc/sys/kernel/random/boot_id"
 RUN = "env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1"
 
 
-class PowerCut(BaseException):
-    """Stops the code under test."""
-
-
 def cut_after(host: AptHost, words: str, work: Callable[[], object]) -> None:
     """Run the work until the command with these words has finished. Nothing else runs until the next boot."""
     is_off = False
@@ -55,12 +52,12 @@ def cut_after(host: AptHost, words: str, work: Callable[[], object]) -> None:
             answer = AptHost.run(host, argv, timeout)
             is_off = words in " ".join(argv)
         if is_off:
-            raise PowerCut
+            raise Killed
         return answer
 
     with pytest.MonkeyPatch.context() as patched:
         patched.setattr(host, "run", run)
-        with pytest.raises(PowerCut):
+        with pytest.raises(Killed):
             work()
     host.write(BOOT_ID, "next")
 
@@ -180,8 +177,8 @@ class RpmHost(FakeHost):
         return Result(1, f"S.5....T.  c /etc/{argv[-1]}.conf\nmissing     /usr/share/doc/README\n{damaged}", "")
 
     def interrupt(self, *added: str, names: tuple[str, ...] = (), versions: dict[str, str] | None = None) -> None:
-        with pytest.raises(PowerCut), PackageTransactions(self, "dnf").recorded(names, versions):
-            raise PowerCut
+        with pytest.raises(Killed), PackageTransactions(self, "dnf").recorded(names, versions):
+            raise Killed
         self.installed += added
         self.write(BOOT_ID, "next")
 

@@ -27,6 +27,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import 
     plan_kubeadm,
 )
 from tests.unit.doubles.clock import FakeClock
+from tests.unit.doubles.killed import Killed
 from tests.unit.plugins.module_utils.host.test_damaged_files import complete, kubeconfig
 from tests.unit.plugins.module_utils.kubeadm import test_etcd_certificates as etcd
 from tests.unit.plugins.module_utils.kubeadm.test_etcd_certificates import node  # noqa: F401 - a fixture
@@ -45,10 +46,6 @@ CLUSTER, SERIALS = "Cluster", itertools.count()
 Files = dict[str, str]
 
 
-class PowerCutError(Exception):
-    pass
-
-
 class Disk(FakeNode):
     """A node whose kubeadm writes in upstream's order, syncs nothing, and keeps or fails on the files that exist."""
 
@@ -60,7 +57,7 @@ class Disk(FakeNode):
     def _change(self) -> None:
         self.writes_left -= 1
         if self.writes_left == -1:
-            raise PowerCutError
+            raise Killed
 
     def remove(self, path: str) -> None:
         super().remove(path)
@@ -152,7 +149,7 @@ def cuts(start: Files, action: str, documents: list[dict[str, Any]]) -> Iterator
     """The node after each change, and just after the run has succeeded."""
     for writes in itertools.count():
         disk = Disk(start, writes)
-        with suppress(PowerCutError):
+        with suppress(Killed):
             site(disk, action, documents)
         yield disk
         if disk.writes_left >= 0:

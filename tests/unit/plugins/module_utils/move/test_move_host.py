@@ -22,6 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.move import rewrite
 from ansible_collections.quorum.kubeadm.plugins.module_utils.move.local_routes import route_commands
 from ansible_collections.quorum.kubeadm.plugins.module_utils.move.rewrite import Move
 from ansible_collections.quorum.kubeadm.plugins.module_utils.move.switch import AddressSwitch
+from tests.unit.doubles.killed import Killed
 
 OLD, NEW = "10.0.0.2", "10.0.0.121"
 MOVE = Move((OLD,), (NEW,))
@@ -68,10 +69,6 @@ def link(primary: str, *secondaries: str) -> dict[str, Any]:
     return {"ifname": "eth0", "addr_info": [{"family": "inet", "prefixlen": 24, **row} for row in rows]}
 
 
-class PowerCutError(Exception):
-    pass
-
-
 @dataclass
 class Machine:
     """A control plane whose pods run as soon as they have a manifest. It loses power at change number `cut`."""
@@ -92,7 +89,7 @@ class Machine:
     def _change(self, what: str) -> None:
         self.changes.append(what)
         if len(self.changes) == self.cut:
-            raise PowerCutError
+            raise Killed
 
     def read(self, path: str) -> str:
         return self.disk.get(path, "")
@@ -293,7 +290,7 @@ def test_the_only_member_gets_its_url_once_it_runs() -> None:
 @pytest.mark.parametrize("cut", range(1, 16))
 def test_a_move_that_is_cut_off_anywhere_can_be_finished_or_reversed(cut: int, target: str) -> None:
     machine = Machine(cut=cut)
-    with contextlib.suppress(PowerCutError):
+    with contextlib.suppress(Killed):
         machine.move()
     machine.cut = -1
     machine.move(Move.between([OLD, NEW], [target]))

@@ -19,6 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Re
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot import run as subject
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.directory import SnapshotStore
 from ansible_collections.quorum.kubeadm.plugins.module_utils.snapshot.etcdutl import SnapshotTools
+from tests.unit.doubles.killed import Killed
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
 from tests.unit.plugins.module_utils.snapshot.test_snapshot_file import database, sealed
 
@@ -155,17 +156,14 @@ def test_hashes_that_cannot_be_read_are_not_a_failure(world: SnapshotHost) -> No
 
 
 def test_the_next_run_deletes_the_files_of_a_killed_one(world: SnapshotHost) -> None:
-    class KilledError(BaseException):
-        pass
-
     def kill() -> None:
         # No cleanup runs after a SIGKILL, so restore what the context manager deleted.
         [place] = world.left()
         os.rename(world.directory / place, world.directory / "aside")
-        raise KilledError
+        raise Killed
 
     world.kill = kill
-    with pytest.raises(KilledError):
+    with pytest.raises(Killed):
         world.run()
     leftover = f".quorum-snapshot.{os.uname().nodename}.{'a' * 16}"
     os.rename(world.directory / "aside", world.directory / leftover)
