@@ -8,13 +8,20 @@ from pathlib import Path
 
 from tests.consistency.repo import ROOT
 
+PAGE = ROOT / "docs" / "extending.md"
 FILE = re.compile(r"^\*\*\d\. [^`\n]+, `([\w/.]+\.(?:py|yml))`,[^`]*(?:`[^`]+`[^`]*)*?```\w+\n(.*?)```", re.S | re.M)
 
 
 @cache
 def example_files() -> dict[str, str]:
     """Return the text of each printed file, by its path."""
-    return dict(FILE.findall((ROOT / "docs" / "extending.md").read_text()))
+    return dict(FILE.findall(PAGE.read_text()))
+
+
+def example_playbook() -> str:
+    """Return the name of the printed playbook, which is the one that has an option specification."""
+    (specification,) = (Path(name).name for name in example_files() if name.endswith(".meta.yml"))
+    return specification.removesuffix(".meta.yml")
 
 
 def add_example(collection: Path) -> list[str]:

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.monitoring.rules import rules
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks import specs
+from tests.consistency import recipe
 from tests.consistency.repo import ROLES, ROOT, defaults, load, options, where
 from tests.consistency.rules import rule
 
@@ -65,10 +66,11 @@ def test_a_command_in_a_message_has_its_inventory(path: Path) -> None:
 
 @rule(FILES)
 def test_a_command_without_options_names_an_existing_playbook(path: Path) -> None:
-    text = path.read_text()
-    # A recipe may show the playbook that it tells the reader to write.
-    written_by_reader = re.findall(r"\*\*, `playbooks/(\w+)\.yml`", text)
-    assert set(PLAYBOOK.findall(text)) - {"NAME", *written_by_reader} <= set(specs.public_playbooks())
+    existing = set(specs.public_playbooks())
+    if path == recipe.PAGE:
+        # The recipe shows the playbook that it tells the reader to write.
+        existing.add(recipe.example_playbook())
+    assert set(PLAYBOOK.findall(path.read_text())) - {"NAME"} <= existing
 
 
 def unknown_names(annotation: str) -> set[str]:
