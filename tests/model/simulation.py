@@ -6,9 +6,7 @@ from collections import Counter
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
-from datetime import datetime, tzinfo
 from importlib import import_module
-from typing import Self
 from unittest.mock import patch
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextStep, Rerun
@@ -21,6 +19,7 @@ from tests.model.inventory import ADDRESSES, ENCRYPTION, OLD_VERSION, PROXIES, V
 from tests.model.machine import Machine
 from tests.model.run import Run, TaskFailedError, fail, task_failure
 from tests.model.world import World
+from tests.unit.doubles.clock import datetime_at
 from tests.unit.doubles.killed import Killed
 
 PASSED, REFUSED, FAILED, KILLED = "passed", "refused", "failed", "killed"
@@ -58,14 +57,10 @@ class Outcome:
 
 @contextmanager
 def _clock_of(world: World) -> Iterator[None]:
-    class ModelTime(datetime):
-        @classmethod
-        def now(cls, tz: tzinfo | None = None) -> Self:
-            return cls.fromtimestamp(world.now.timestamp(), tz)
-
+    model_time = datetime_at(lambda: world.now.timestamp())  # noqa: PLW0108 - `now` changes as time passes
     with ExitStack() as stack:
         for module in CLOCK_READERS:
-            stack.enter_context(patch.object(module, "datetime", ModelTime))
+            stack.enter_context(patch.object(module, "datetime", model_time))
         yield
 
 

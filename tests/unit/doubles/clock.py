@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from datetime import datetime, tzinfo
+from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.polling import Clock
 
@@ -35,3 +37,14 @@ class FakeClock(Clock):
         for event in due:
             event()
         self.on_sleep()
+
+
+def datetime_at(timestamp: Callable[[], float]) -> type[datetime]:
+    """A replacement for a module's `datetime`, whose `now` returns this time in epoch seconds."""
+
+    class FakeDatetime(datetime):
+        @classmethod
+        def now(cls, tz: tzinfo | None = None) -> Any:
+            return datetime.fromtimestamp(timestamp(), tz)
+
+    return FakeDatetime

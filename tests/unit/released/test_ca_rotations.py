@@ -8,7 +8,6 @@ from __future__ import annotations
 import json
 import shutil
 from collections.abc import Callable
-from datetime import datetime
 from pathlib import Path
 
 import pytest
@@ -19,6 +18,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
 from ansible_collections.quorum.kubeadm.plugins.module_utils.interrupted.static_pods import restore_files
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.security import ca_rotation_keys
 from tests.unit import rotation_world
+from tests.unit.doubles.clock import datetime_at
 from tests.unit.plugins.module_utils.ca_rotation.test_ca_rotation_emergencies import assert_finished
 from tests.unit.released.samples import load
 
@@ -32,14 +32,9 @@ def open_world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Opener:
 
     def open_sample(name: str) -> rotation_world.World:
         sample = load(name)
-
-        class Then(datetime):
-            @classmethod
-            def now(cls, tz=None):
-                return datetime.fromtimestamp(sample.written + 3600, tz)
-
+        an_hour_later = datetime_at(lambda: sample.written + 3600)
         for module in (rotation_world, ca_rotation_keys, ca_rotation_host):
-            monkeypatch.setattr(module, "datetime", Then)
+            monkeypatch.setattr(module, "datetime", an_hour_later)
         world = rotation_world.World(tmp_path)
         world.api.objects |= sample.objects
         for host, machine in world.machines.items():

@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 from collections.abc import Sequence
 from dataclasses import replace
-from datetime import datetime, timedelta
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 from unittest.mock import MagicMock
@@ -21,24 +21,17 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.certif
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.health import verify_report
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.security import certificate_report as subject
+from tests.unit.doubles.clock import datetime_at
 from tests.unit.healthy_certificates import NOW, at, changed, cluster, host
 from tests.unit.plugins.action.test_verify_report import args as verify_args
 from tests.unit.plugins.action.test_verify_report import registered as verify_registered
 from tests.unit.plugins.action.test_verify_report import run as run_verify
 
 
-class Clock(datetime):
-    """A clock that always returns the same time."""
-
-    @classmethod
-    def now(cls, tz: Any = None) -> Any:
-        return NOW
-
-
 @pytest.fixture(autouse=True)
 def clock(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(subject, "datetime", Clock)
-    monkeypatch.setattr(verify_report, "datetime", Clock)
+    monkeypatch.setattr(subject, "datetime", datetime_at(NOW.timestamp))
+    monkeypatch.setattr(verify_report, "datetime", datetime_at(NOW.timestamp))
 
 
 def registered(
@@ -240,13 +233,8 @@ def test_expiry_of_the_ca_counts(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_expiry_is_checked_at_the_current_time(monkeypatch: pytest.MonkeyPatch) -> None:
     """The certificates may have been read earlier."""
-
-    class Later(Clock):
-        @classmethod
-        def now(cls, tz: Any = None) -> Any:
-            return NOW + timedelta(days=260)
-
-    monkeypatch.setattr(subject, "datetime", Later)
+    later = NOW + timedelta(days=260)
+    monkeypatch.setattr(subject, "datetime", datetime_at(later.timestamp))
     got, printed = run(monkeypatch, registered(host("w1", "worker")))
     assert got["failed"]
     assert line(printed, "kubelet-client", "w1").startswith("FAIL")

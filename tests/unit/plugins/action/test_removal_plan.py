@@ -6,11 +6,12 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any, ClassVar
+from typing import Any
 
 import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.removal import removal_plan as subject
+from tests.unit.doubles.variables import RecordingVariables
 from tests.unit.plan_play import play_plan
 from tests.unit.removal_world import VIP, Removal
 
@@ -103,17 +104,10 @@ def test_a_cluster_that_cannot_be_read(tmp_path: Path) -> None:
 
 def test_only_hosts_that_matter_are_read() -> None:
     """The control plane nodes are read, but none of the other workers."""
-
-    class Counting(dict[str, Any]):
-        read: ClassVar[set[str]] = set()
-
-        def __getitem__(self, name: str) -> Any:
-            self.read.add(name)
-            return super().__getitem__(name)
-
     world = Removal(workers=tuple(f"w{number}" for number in range(1, 200)))
     given = {key: option.get("default") for key, option in subject.SPEC.items()} | arguments(world, "w7")
-    made = subject.inputs_of(given, Counting(variables(world)))
-    assert {name for name in Counting.read if name.startswith("w")} == {"w7"}
+    hostvars = RecordingVariables(variables(world))
+    made = subject.inputs_of(given, hostvars)
+    assert {name for name in hostvars.read if name.startswith("w")} == {"w7"}
     assert made.live_apis == {"cp1", "cp2", "cp3"}
     assert made.vip_responds

@@ -19,6 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.controller_evi
 )
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.plan_hosts import read_host
 from tests.unit.admin_kubeconfigs import admin_conf
+from tests.unit.doubles.variables import RecordingVariables
 from tests.unit.preflight_world import CA, CLUSTER, World, blank, existing
 
 ROOT = Path(__file__).parents[4]
@@ -236,14 +237,8 @@ def test_the_ca_of_an_old_kubeconfig_does_not_count(tmp_path: Path, monkeypatch:
 def test_of_a_worker_outside_of_the_play_only_the_address_is_read(
     groups: list[str], in_play: bool, read: set[str]
 ) -> None:
-    asked = []
-
-    class Noting(dict[str, Any]):
-        def __getitem__(self, name: str) -> Any:
-            asked.append(name)
-            return super().__getitem__(name)
-
-    host = read_host(Noting(ansible_host="192.0.2.9", kube_node_labels={}, kube_vip="192.0.2.1"), {}, groups, in_play)
-    assert set(asked) >= read
-    assert in_play or set(asked) == read
+    given = RecordingVariables({"ansible_host": "192.0.2.9", "kube_node_labels": {}, "kube_vip": "192.0.2.1"})
+    host = read_host(given, {}, groups, in_play)
+    assert given.read >= read
+    assert in_play or given.read == read
     assert host["ansible_host"] == "192.0.2.9"

@@ -11,6 +11,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.registers i
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site.etcd_status import (
     etcd_from_plan,
 )
+from tests.unit.doubles.variables import RecordingVariables
 
 TOLD = {"etcd": {"voters": 3}}
 
@@ -40,16 +41,9 @@ def test_old_results_are_only_used_if_just_workers_changed(changed: str, used: b
 
 
 def test_variables_of_workers_are_not_read() -> None:
-    read = []
-
-    class Noting(dict[str, Any]):
-        def __getitem__(self, host: str) -> Any:
-            read.append(host)
-            return super().__getitem__(host)
-
-    hostvars = Noting({"cp1": look(TOLD), **{f"w{number}": {} for number in range(1000)}})
+    hostvars = RecordingVariables({"cp1": look(TOLD), **{f"w{number}": {} for number in range(1000)}})
     assert etcd_from_plan(["cp1"], hostvars, {**GROUPS, "kube_node": [f"w{number}" for number in range(1000)]}) == TOLD
-    assert set(read) == {"cp1"}
+    assert hostvars.read == {"cp1"}
 
 
 def members(*versions: str, sick: str = "") -> dict[str, Any]:

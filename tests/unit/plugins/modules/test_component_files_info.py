@@ -29,7 +29,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_f
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.config import AUDIT_POLICY
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API
 from ansible_collections.quorum.kubeadm.plugins.modules import component_files_info, static_pods
-from tests.unit.plugins.modules.test_static_pods import OLD, FakeHost, replace_host  # noqa: F401 - the fixture fake_host
+from tests.unit.plugins.modules.test_static_pods import OLD, ControlPlaneHost, replace_host  # noqa: F401 - the fixture fake_host
 
 KEPT, DROPPED, ADDED = (f"{directory(API)}/{name}" for name in ("kept", "dropped", "added"))
 BEFORE = {KEPT: b"old secret", DROPPED: b"\xff"}
@@ -38,7 +38,7 @@ BROKEN = {KEPT: b"broken", ADDED: b""}
 
 
 @pytest.fixture
-def disk(fake_host: FakeHost, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
+def disk(fake_host: ControlPlaneHost, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
     """A control plane whose manifests are current, and whose API server does not start with the broken file."""
     host, pods = Host(str(tmp_path)), fake_host.pods
     ComponentFileUpdate(host, BEFORE).apply()
@@ -63,12 +63,12 @@ def disk(fake_host: FakeHost, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
     return host
 
 
-def apply(fake_host: FakeHost, files: dict[str, bytes], check: bool = False) -> dict[str, Any]:
+def apply(fake_host: ControlPlaneHost, files: dict[str, bytes], check: bool = False) -> dict[str, Any]:
     given = [{"path": path, "secret_b64": content} for path, content in encode(files).items()]
     return fake_host.run(check=check, files=given, renew_certificates=False)
 
 
-def test_a_changed_file_restarts_only_its_component(fake_host: FakeHost, disk: Host) -> None:
+def test_a_changed_file_restarts_only_its_component(fake_host: ControlPlaneHost, disk: Host) -> None:
     predicted = apply(fake_host, AFTER, check=True)
     assert read_files(disk) == BEFORE
     result = apply(fake_host, AFTER)
@@ -81,12 +81,12 @@ def test_a_changed_file_restarts_only_its_component(fake_host: FakeHost, disk: H
     assert not apply(fake_host, AFTER)["changed"]
 
 
-def test_without_the_option_the_files_stay(fake_host: FakeHost, disk: Host) -> None:
+def test_without_the_option_the_files_stay(fake_host: ControlPlaneHost, disk: Host) -> None:
     assert not fake_host.run()["changed"]
     assert read_files(disk) == BEFORE
 
 
-def test_a_rollback_restores_the_files(fake_host: FakeHost, disk: Host) -> None:
+def test_a_rollback_restores_the_files(fake_host: ControlPlaneHost, disk: Host) -> None:
     with pytest.raises(CommandError, match="was rolled back"):
         apply(fake_host, BROKEN)
     assert (read_files(disk), fake_host.pods.files) == (BEFORE, OLD)
@@ -95,7 +95,7 @@ def test_a_rollback_restores_the_files(fake_host: FakeHost, disk: Host) -> None:
 
 @pytest.mark.parametrize("started", [False, True])
 def test_the_run_after_an_interruption_rolls_back_to_the_working_files(
-    fake_host: FakeHost, disk: Host, started: bool
+    fake_host: ControlPlaneHost, disk: Host, started: bool
 ) -> None:
     fake_host.pods.save_manifest(API)
     ComponentFileUpdate(disk, BROKEN if started else AFTER).apply()
@@ -106,7 +106,7 @@ def test_the_run_after_an_interruption_rolls_back_to_the_working_files(
     assert (read_files(disk), fake_host.pods.files) == (BEFORE, OLD)
 
 
-def test_a_file_that_cannot_be_written_brings_the_component_back(fake_host: FakeHost, disk: Host) -> None:
+def test_a_file_that_cannot_be_written_brings_the_component_back(fake_host: ControlPlaneHost, disk: Host) -> None:
     Path(disk.real(ADDED)).mkdir()
     with pytest.raises(CommandError, match=r"Cannot write the files.*was rolled back"):
         apply(fake_host, AFTER)

@@ -74,7 +74,7 @@ class FakeKubeadmHost:
         return self.code, "no key, token abcdef.0123456789abcdef"
 
 
-class FakeHost:
+class ControlPlaneHost:
     """The simulated host."""
 
     def __init__(self) -> None:
@@ -100,8 +100,8 @@ class FakeHost:
 
 
 @pytest.fixture(name="fake_host")
-def replace_host(monkeypatch: pytest.MonkeyPatch) -> FakeHost:
-    fake_host = FakeHost()
+def replace_host(monkeypatch: pytest.MonkeyPatch) -> ControlPlaneHost:
+    fake_host = ControlPlaneHost()
 
     @contextmanager
     def operation(_seconds: float) -> Iterator[int]:
@@ -119,7 +119,7 @@ def replace_host(monkeypatch: pytest.MonkeyPatch) -> FakeHost:
     return fake_host
 
 
-def test_change_from_lock_to_end(fake_host: FakeHost) -> None:
+def test_change_from_lock_to_end(fake_host: ControlPlaneHost) -> None:
     result = fake_host.run()
     stops = ["stop kube-scheduler", "stop kube-controller-manager", "stop kube-apiserver", "stop etcd"]
     starts = [f"start {name}" for name in COMPONENTS]
@@ -134,7 +134,7 @@ def test_change_from_lock_to_end(fake_host: FakeHost) -> None:
     assert fake_host.pods.asked_for == [("/usr/bin/kubeadm", CONFIG, subject.KUBEADM_SECONDS)]
 
 
-def test_check_mode_reports_the_same_and_changes_nothing(fake_host: FakeHost) -> None:
+def test_check_mode_reports_the_same_and_changes_nothing(fake_host: ControlPlaneHost) -> None:
     predicted = fake_host.run(check=True)
     assert fake_host.log == []
     assert fake_host.pods.files == OLD
@@ -146,7 +146,7 @@ def test_check_mode_reports_the_same_and_changes_nothing(fake_host: FakeHost) ->
     assert (again["changed"], again["steps"], fake_host.run(check=True)["changed"]) == (False, [], False)
 
 
-def test_unchanged_pods_set_no_marker(fake_host: FakeHost) -> None:
+def test_unchanged_pods_set_no_marker(fake_host: ControlPlaneHost) -> None:
     fake_host.pods.reset(NEW)
     fake_host.images.clear()
     result = fake_host.run()
@@ -154,7 +154,7 @@ def test_unchanged_pods_set_no_marker(fake_host: FakeHost) -> None:
     assert (result["changed"], result["seconds"], result["diff"]) == (False, {}, {"before": "", "after": ""})
 
 
-def test_missing_image_stops_nothing(fake_host: FakeHost) -> None:
+def test_missing_image_stops_nothing(fake_host: ControlPlaneHost) -> None:
     fake_host.images -= {"registry.example/etcd:2", "registry.example/kube-apiserver:2"}
     with pytest.raises(RefusedError) as caught:
         fake_host.run()
@@ -165,7 +165,7 @@ def test_missing_image_stops_nothing(fake_host: FakeHost) -> None:
 
 
 def test_a_pinned_etcd_image_is_pulled_before_anything_stops(
-    fake_host: FakeHost, monkeypatch: pytest.MonkeyPatch
+    fake_host: ControlPlaneHost, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     fake_host.images.remove("registry.example/etcd:2")
     monkeypatch.setattr(subject, "pull_if_missing", lambda *_arguments: "not found")
@@ -178,7 +178,7 @@ def test_a_pinned_etcd_image_is_pulled_before_anything_stops(
     assert fake_host.log[:2] == ["lock", "registry.example/etcd:2"]
 
 
-def test_image_of_an_unchanged_component_is_not_checked(fake_host: FakeHost) -> None:
+def test_image_of_an_unchanged_component_is_not_checked(fake_host: ControlPlaneHost) -> None:
     fake_host.pods.generated = {**OLD, API: NEW[API]}
     fake_host.images = {"registry.example/kube-apiserver:2"}
     assert fake_host.run()["components"] == [API]
@@ -186,7 +186,7 @@ def test_image_of_an_unchanged_component_is_not_checked(fake_host: FakeHost) -> 
 
 @pytest.mark.parametrize(("wanted", "key", "renews"), [(True, True, True), (False, True, False), (True, False, False)])
 def test_certificates_are_renewed_if_requested_and_possible(
-    fake_host: FakeHost, wanted: bool, key: bool, renews: bool
+    fake_host: ControlPlaneHost, wanted: bool, key: bool, renews: bool
 ) -> None:
     if not key:
         del fake_host.node.files[subject.CA_KEY]
@@ -194,14 +194,14 @@ def test_certificates_are_renewed_if_requested_and_possible(
     assert ("/usr/bin/kubeadm certs renew all" in fake_host.log) is renews
 
 
-def test_no_renewal_without_a_restart(fake_host: FakeHost) -> None:
+def test_no_renewal_without_a_restart(fake_host: ControlPlaneHost) -> None:
     fake_host.pods.reset(NEW)
     fake_host.pods.aside = {ETCD: OLD[ETCD]}
     assert fake_host.run()["resumed"] is True
     assert fake_host.log == ["lock", "mark upgrade", "remove_marker"]
 
 
-def test_failed_renewal_is_rolled_back_and_leaves_no_marker(fake_host: FakeHost) -> None:
+def test_failed_renewal_is_rolled_back_and_leaves_no_marker(fake_host: ControlPlaneHost) -> None:
     fake_host.node.code = 1
     with pytest.raises(
         CommandError,
@@ -213,7 +213,7 @@ def test_failed_renewal_is_rolled_back_and_leaves_no_marker(fake_host: FakeHost)
     assert MARKER not in fake_host.node.files
 
 
-def test_marker_stays_after_a_failed_rollback_until_a_call_succeeds(fake_host: FakeHost) -> None:
+def test_marker_stays_after_a_failed_rollback_until_a_call_succeeds(fake_host: ControlPlaneHost) -> None:
     fake_host.pods.ill = {NEW[API], OLD[API]}
     with pytest.raises(CommandError, match="the rollback also failed"):
         fake_host.run()
@@ -224,7 +224,7 @@ def test_marker_stays_after_a_failed_rollback_until_a_call_succeeds(fake_host: F
     assert MARKER not in fake_host.node.files
 
 
-def test_leftover_marker_is_removed(fake_host: FakeHost, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_leftover_marker_is_removed(fake_host: ControlPlaneHost, monkeypatch: pytest.MonkeyPatch) -> None:
     """If a call is killed after finishing its work, the node would otherwise count as unfinished forever."""
 
     def killed(_host: Any) -> None:
@@ -242,21 +242,21 @@ def test_leftover_marker_is_removed(fake_host: FakeHost, monkeypatch: pytest.Mon
     assert fake_host.run()["resumed"] is False
 
 
-def test_marker_of_another_action_stays(fake_host: FakeHost) -> None:
+def test_marker_of_another_action_stays(fake_host: ControlPlaneHost) -> None:
     fake_host.pods.reset(NEW)
     fake_host.node.files[MARKER] = json.dumps({"action": "join"})
     assert fake_host.run()["resumed"] is False
     assert MARKER in fake_host.node.files
 
 
-def test_requested_restart(fake_host: FakeHost) -> None:
+def test_requested_restart(fake_host: ControlPlaneHost) -> None:
     fake_host.pods.reset(NEW)
     result = fake_host.run(restart=[API], renew_certificates=False)
     assert (result["components"], result["touches_etcd"]) == ([API], False)
     assert fake_host.log == ["lock", "mark upgrade", "stop kube-apiserver", "start kube-apiserver", "remove_marker"]
 
 
-def test_timeout_limits_every_wait(fake_host: FakeHost, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_timeout_limits_every_wait(fake_host: ControlPlaneHost, monkeypatch: pytest.MonkeyPatch) -> None:
     given: list[float] = []
 
     def change(pods: Any, timeout: float) -> StaticPodRunner:

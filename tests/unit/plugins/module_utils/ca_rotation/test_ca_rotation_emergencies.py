@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
+import time
 from contextlib import suppress
-from datetime import datetime, timedelta
+from datetime import timedelta
 from itertools import count
 
 import pytest
@@ -22,6 +23,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations imp
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.steps.security import ca_rotation_keys, ca_rotation_plan
 from tests.unit import rotation_world
+from tests.unit.doubles.clock import datetime_at
 from tests.unit.doubles.killed import Killed
 from tests.unit.lease_server import DENIED
 from tests.unit.rotation_world import World
@@ -71,13 +73,9 @@ def days_pass(monkeypatch):
     """Move the controller's clock."""
 
     def advance(days):
-        class Later(datetime):
-            @classmethod
-            def now(cls, tz=None):
-                return datetime.now(tz) + timedelta(days=days)
-
+        later = datetime_at(lambda: time.time() + timedelta(days=days).total_seconds())
         for module in (rotation_world, ca_rotation_keys, ca_rotation_host):
-            monkeypatch.setattr(module, "datetime", Later)
+            monkeypatch.setattr(module, "datetime", later)
 
     return advance
 

@@ -22,7 +22,7 @@ DOCUMENTS: list[dict[str, Any]] = [
 ]
 
 
-class FakeHost:
+class RestartingApiServer:
     """The API server picks up the new arguments after a few polls and becomes ready a few polls later."""
 
     def __init__(self, manifest: str | None, changes: int = 0, ready: int = 0) -> None:
@@ -69,11 +69,11 @@ def test_etcd_members_in_the_documents() -> None:
     [(f"- --etcd-servers={TWO},{ONE}", True), (f"- --etcd-servers={ONE}", False), (None, False)],
 )
 def test_order_of_members_does_not_matter(manifest: str | None, told: bool) -> None:
-    assert uses_configured_etcd(FakeHost(manifest), DOCUMENTS) is told
+    assert uses_configured_etcd(RestartingApiServer(manifest), DOCUMENTS) is told
 
 
 def test_waits_for_the_new_api_server() -> None:
-    host = FakeHost(None, changes=3, ready=0)
+    host = RestartingApiServer(None, changes=3, ready=0)
     wait_for_new_etcd(host, DOCUMENTS, 10, clock=lambda: 0.0, sleep=lambda _seconds: None)
     assert host.looks == 4
 
@@ -82,6 +82,10 @@ def test_api_server_that_does_not_start_is_reported() -> None:
     clock = iter(range(100))
     with pytest.raises(CommandError) as caught:
         wait_for_new_etcd(
-            FakeHost(None, changes=50), DOCUMENTS, 5, clock=lambda: float(next(clock)), sleep=lambda _seconds: None
+            RestartingApiServer(None, changes=50),
+            DOCUMENTS,
+            5,
+            clock=lambda: float(next(clock)),
+            sleep=lambda _seconds: None,
         )
     assert f"it is running with {ONE}" in str(caught.value.result())

@@ -26,7 +26,7 @@ FILES = {name: f"content of {name.rpartition('.')[0]}\n" for name in (*REQUIRED_
 
 
 @dataclass
-class FakeHost:
+class InMemoryPki:
     """An in-memory host. A certificate and a key match if they have the same content."""
 
     files: dict[str, tuple[str, int]] = field(default_factory=dict)
@@ -81,7 +81,7 @@ def test_invalid_archive_is_refused(tmp_path: Path) -> None:
 
 
 def test_keys_are_private_and_the_ca_is_last() -> None:
-    host = FakeHost()
+    host = InMemoryPki()
     check_archive(FILES, host, "archive")
     names = missing_files(FILES, host)
     assert set(names[-2:]) == {"pki/ca.crt", "pki/ca.key"}
@@ -95,7 +95,7 @@ def test_keys_are_private_and_the_ca_is_last() -> None:
 
 @pytest.mark.parametrize("count", range(len(FILES)))
 def test_interrupted_restore_writes_the_rest(count: int) -> None:
-    host = FakeHost()
+    host = InMemoryPki()
     write_files(FILES, host, missing_files(FILES, host)[:count])
     check_archive(FILES, host, "archive")
     write_files(FILES, host, missing_files(FILES, host))
@@ -105,15 +105,15 @@ def test_interrupted_restore_writes_the_rest(count: int) -> None:
 @pytest.mark.parametrize("name", REQUIRED_FILES)
 def test_archive_with_a_missing_file_is_refused(name: str) -> None:
     with pytest.raises(InputError) as error:
-        check_archive({key: text for key, text in FILES.items() if key != name}, FakeHost(), "archive")
+        check_archive({key: text for key, text in FILES.items() if key != name}, InMemoryPki(), "archive")
     assert name in error.value.found
 
 
 def test_mismatched_pair_and_foreign_pki_are_refused() -> None:
     with pytest.raises(InputError) as error:
-        check_archive({**FILES, "pki/etcd/ca.key": "another"}, FakeHost(), "archive")
+        check_archive({**FILES, "pki/etcd/ca.key": "another"}, InMemoryPki(), "archive")
     assert error.value.found == "pki/etcd/ca.crt"
-    host = FakeHost({"/etc/kubernetes/pki/ca.crt": ("another", 0o644)})
+    host = InMemoryPki({"/etc/kubernetes/pki/ca.crt": ("another", 0o644)})
     with pytest.raises(RefusedError) as refused:
         check_archive(FILES, host, "archive")
     assert refused.value.found == "pki/ca.crt"
