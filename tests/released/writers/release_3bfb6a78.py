@@ -15,18 +15,24 @@ from unittest import mock
 import pytest
 from sample_file import write_missing
 
+from ansible_collections.quorum.kubeadm.plugins.action import kubeconfig
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import proxy_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.package_transactions import PackageTransactions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import lease_extension
 from ansible_collections.quorum.kubeadm.plugins.modules import machine_step
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init import files, text
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.init.proposal import propose
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import digest
+from tests.consistency.test_baseline import role_template
 from tests.unit.doubles.api import FakeApi
+from tests.unit.plugins.action import test_kubeconfig_contexts
 from tests.unit.plugins.module_utils.adoption import test_adopt_balancer as balancers
 from tests.unit.plugins.module_utils.adoption import test_adopt_proxies as proxies
 from tests.unit.plugins.module_utils.fake_host import FakeHost, ok
 from tests.unit.plugins.module_utils.os_release import test_debian_upgrade as debian
 from tests.unit.plugins.module_utils.power import test_maintain_plan
 from tests.unit.plugins.modules.test_machine_info_machine_step_machine_wait import machine
+from tests.unit.plugins.plugin_utils.test_init_proposal import three
 
 
 def maintain(folder: Path) -> None:
@@ -83,6 +89,27 @@ def extended_lease(_folder: Path) -> dict:
     return api.objects
 
 
+def admin_kubeconfig(folder: Path) -> None:
+    """Three control planes with local proxies. The usual context points at cp1."""
+    controller = test_kubeconfig_contexts.Controller(folder / "controller" / "config")
+    with mock.patch.object(kubeconfig, "is_ready", return_value=True):
+        controller.store(test_kubeconfig_contexts.ADMIN, test_kubeconfig_contexts.servers())
+
+
+def init_inventory(folder: Path) -> None:
+    """Three machines, as in the quick start."""
+    files.write_inventory(str(folder / "controller" / "cluster"), text.inventory_files(propose(three())))
+
+
+def load_balancer(folder: Path) -> None:
+    """A control plane that serves the VIP, and also has a local proxy."""
+    host = FakeHost(folder / "cp1")
+    backends = {f"cp{number}": f"192.0.2.2{number}" for number in (1, 2, 3)}
+    given = {"kube_api_port": 8443, "kube_local_proxy": True, "kube_lb_local_port": 7445, "kube_lb_backends": backends}
+    host.write("/etc/haproxy/haproxy.cfg", role_template("kube_lb", "haproxy.cfg.j2", **given))
+    host.write("/etc/keepalived/keepalived.conf", role_template("kube_lb", "keepalived.conf.j2", **given))
+
+
 if __name__ == "__main__":
     writers = maintain, debian_upgrade, vip_takeover, adopted_proxy, package_transaction, extended_lease
-    write_missing("3bfb6a78", *writers)
+    write_missing("3bfb6a78", *writers, admin_kubeconfig, init_inventory, load_balancer)

@@ -42,7 +42,7 @@ def _write(path: Path, writer: Writer) -> None:
         for local in (folder, str(Path.cwd()), f'"{socket.gethostname()}\\"'):
             assert local not in text, f"{path.name} contains {local}"
     path.parent.mkdir(exist_ok=True)
-    if "PRIVATE KEY" in text:
+    if "PRIVATE KEY" in text or "client-key-data" in text:
         path.with_suffix(".json.xz").write_bytes(lzma.compress(text.encode()))
     else:
         path.write_text(text)

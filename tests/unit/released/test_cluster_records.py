@@ -13,6 +13,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.addons import gates
 from ansible_collections.quorum.kubeadm.plugins.module_utils.addons.record import read_records
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import Version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import kubelet_approval
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import FIELD_MANAGER
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.lease_extension import read_leases
 from ansible_collections.quorum.kubeadm.plugins.module_utils.upgrade.addons import addon_findings
@@ -21,6 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.addons impor
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.access import credentials
 from tests.unit.doubles.api import FakeApi
 from tests.unit.plugins.module_utils.kube import test_daemon_sets as drains
+from tests.unit.plugins.module_utils.kube import test_kubelet_approval as approvals
 from tests.unit.released.samples import load
 
 
@@ -92,3 +94,11 @@ def test_the_time_limit_of_an_extended_lease_does_not_start_again() -> None:
     lease = read_leases(FakeApi(load("3bfb6a78/extended_lease").objects))["w1"]
     assert lease.renewed > lease.heartbeat
     assert (lease.extended_since - lease.heartbeat).total_seconds() == 20
+
+
+def test_the_timer_approves_only_the_stored_names_of_a_kubelet() -> None:
+    cluster = approvals.FakeCluster(config_map=load("a33fa162/kubelet_names").objects[kubelet_approval.CONFIG_MAP])
+    cluster.ask("genuine", approvals.GENUINE)
+    cluster.ask("foreign", approvals.FOREIGN)
+    cluster.timer()
+    assert cluster.approved() == {"genuine"}

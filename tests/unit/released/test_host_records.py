@@ -14,8 +14,12 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.rollback import parse_armed
+from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.balancer import read_proxy_ports, read_served
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.host import EndpointHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall import packet_filter_host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.detect import stored_filter
+from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.packet_filter import FORMAT, parse_filter, render
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import package_transactions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_endpoint_change
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.stopped_pods import is_fenced
@@ -30,7 +34,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.power.reboot_plan i
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.startup_plan import plan_startup
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile import host as restored_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.plan import RestoredNode, plan_reconcile
+from ansible_collections.quorum.kubeadm.plugins.module_utils.reset.origin import read_haproxy
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.playbooks.roll_options import digest
+from tests.consistency.test_baseline import meaning
 from tests.unit.doubles.api import FakeApi
 from tests.unit.doubles.static_pods import FakeStaticPods
 from tests.unit.plugins.module_utils.drills import test_drill_failure as drills
@@ -169,3 +175,38 @@ def test_an_interrupted_package_transaction_is_finished_and_restores_the_hold(tm
     package_transactions.PackageTransactions(host, "apt").recover()
     assert package_transactions.read_finished_packages(host, ["haproxy"]) == {"haproxy": "3.0"}
     assert "apt-mark hold kubelet" in host.commands()
+
+
+@pytest.mark.parametrize("name", ["3bfb6a78/load_balancer", "a33fa162/load_balancer"])
+def test_the_vip_the_proxy_and_the_backends_are_read_from_a_load_balancer(tmp_path: Path, name: str) -> None:
+    host = load(name).host(tmp_path, "cp1")
+    assert read_served(host) == {"vip": "192.0.2.100", "port": 8443, "vrid": 100, "interface": "eth0"}
+    assert read_proxy_ports(host) == [7445]
+    backends = {f"cp{number}": f"192.0.2.2{number}:6443" for number in (1, 2, 3)}
+    assert read_haproxy(host) == {"local_port": 7445, "serves_vip": True, "backends": backends, "ca_pem": ""}
+
+
+def test_a_packet_filter_gets_other_machines_and_keeps_its_settings(tmp_path: Path) -> None:
+    host = load("a33fa162/packet_filter").host(tmp_path, "cp1")
+    packet_filter_host.apply_change(host, packet_filter_host.plan_update(host, {"w2": ["192.0.2.32"]}, ["w1"]))
+    rules = host.read_text(paths.PACKET_FILTER) or ""
+    assert "ip saddr { 192.0.2.21/32, 192.0.2.32/32, 198.51.100.0/24 } accept" in rules
+    assert "2001:db8::31" not in rules
+    assert "tcp dport { 2379, 2380, 10250 } jump strangers" in rules
+    assert "udp dport { 8472 } jump strangers" in rules
+    assert "ip daddr { 10.96.0.0/12, 10.244.0.0/16 } jump strangers" in rules
+
+
+def test_the_rules_of_a_packet_filter_change_only_with_its_format() -> None:
+    """site compares only the configurations, so it would leave the old rules in place."""
+    rules = load("a33fa162/packet_filter").text("cp1", paths.PACKET_FILTER)
+    config = parse_filter(stored_filter(rules))
+    assert config is not None
+    assert config.format < FORMAT or meaning(render(config)) == meaning(rules)
+
+
+def test_the_removal_of_a_packet_filter_finds_all_its_files(tmp_path: Path) -> None:
+    sample = load("a33fa162/packet_filter")
+    host = sample.host(tmp_path, "cp1")
+    host.programs["systemctl"] = ok()
+    assert packet_filter_host.plan_change(host, None).files == dict.fromkeys(sample.hosts["cp1"])

@@ -38,6 +38,7 @@ CASES = (
     ("b23d1f26/restore", "cp1", "restore", "kubeadm.reconcile", "site"),
     ("3bfb6a78/maintain", "cp3", "maintain", "kubeadm.maintain", "upgrade"),
     ("3bfb6a78/vip_takeover", "cp1", "vip-takeover", "adopt_vip=true", "site"),
+    ("a33fa162/flannel_backend", "w1", "flannel-backend", "kubeadm.upgrade_cni", "add_nodes"),
 )
 
 

@@ -9,9 +9,11 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_archive import BundleArchive, open_archive
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_files import install_bundle
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_transfer import receive_bundle
+from ansible_collections.quorum.kubeadm.plugins.module_utils.software.bundle_versions import check_images
 from ansible_collections.quorum.kubeadm.plugins.module_utils.software.image_import import import_images
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.software.bundle_cache import BundleCache, verify
 from tests.unit.plugins.module_utils.fake_host import FakeHost, Result, ok
@@ -68,3 +70,18 @@ def test_a_released_bundle_installs_a_control_plane(archive: BundleArchive, tmp_
     assert import_images(host, images, check_mode=False)["imported"] == ["images/node.tar", "images/control-plane.tar"]
     assert f"registry.k8s.io/kube-apiserver:v{VERSION}" in containerd.images
     assert import_images(host, images, check_mode=False)["steps"] == []
+
+
+@pytest.mark.parametrize(
+    ("archive", "flannel"), [("bundle-1", "0.28.4"), ("bundle-a33fa162", "0.28.11")], indirect=["archive"]
+)
+def test_a_released_bundle_is_accepted_only_for_its_version_of_flannel(
+    archive: BundleArchive, flannel: str, tmp_path: Path
+) -> None:
+    host = FakeHost(tmp_path / "host")
+    host.write(f"{DEST}/manifest.json", archive.text)
+    params = {"source": DEST, "roles": ["worker"], "images_run": False}
+    check_images(host, {**params, "images": {"flannel": flannel}})
+    with pytest.raises(InputError) as refusal:
+        check_images(host, {**params, "images": {"flannel": "0.29.0"}})
+    assert refusal.value.found == f"flannel {flannel}"
