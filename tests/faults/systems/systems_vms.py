@@ -42,6 +42,7 @@ class VmCampaign(CloudCampaign):
     def set_mode(self, mode: str) -> None:
         variables = {"kube_preflight_min_cpus_control_plane": 1, "kube_source": "bundle", **vmvars.ONE_CPU}
         variables["ansible_ssh_common_args"] = inventory.SSH_ARGS
+        variables["kube_control_plane_coredns_replicas"] = 1
         variables["kube_control_plane_kube_proxy_config"] = {"mode": mode}
         quick_start.write_overrides(self.site.inventory, variables)
 
