@@ -120,6 +120,11 @@ Durations:
       take: ["ratio", "upgrade.yml s"]
       show: "{1} s, {0} times the script"
       target: "-"
+    - text: "Requests that a NodePort loses during the switch from IPVS to nftables, at ten a second, on one busy VM with one CPU"
+      from: [faults, systems]
+      pattern: 'and IPVS is gone.*?(\d+) of \d+ requests lost on new connections'
+      show: "{}"
+      target: "-"
     - text: "A worker loses power, until its pod is ready on another node"
       from: [bench, failover]
       take: ["measured"]
