@@ -86,7 +86,7 @@
         kube_preflight_arp_address: "{{ __init_request.vip }}"
         kube_preflight_vrrp_listen_seconds: "{{ 1.0 if __init_request.vip else 0.0 }}"
         kube_preflight_settle_seconds: 0.0
-        __kube_preflight_proxy_ports: "{{ __init_request.ports }}"
+        __kube_preflight_more_ports: "{{ __init_request.ports }}"
       when: __init_login.is_ready
       ignore_errors: true # noqa: ignore-errors - the plan names the machines that could not be read
 

@@ -21,18 +21,18 @@ INTRO = """\
 
 All machines are containers on one host with two cores, which also runs Ansible and the clients
 ([how they differ from real machines](../lab/README.md#what-differs-from-machines)). The figures do not predict
-those of real hardware. Unless a section says otherwise, the cluster has 2 load balancers, 3 control plane nodes and 2 workers,
-with flannel.
+those of real hardware. Unless a section says otherwise, the cluster has 2 load balancers, 3 control plane nodes and
+2 workers, with flannel.
 
 The results of the [benchmarks](../bench/RESULTS.md) and of the
 [campaigns](../tests/faults/RESULTS.md) have the date and the versions of each run, and more figures. A row without a
 command comes from the one above it.
 """
 README_INTRO = """\
-These figures describe the topology of the quick start: three control plane nodes with local proxies, and up to two workers. Each comes
-from one run in containers that share two {} cores, so real machines will differ. The clients, the proxies,
-the API servers and etcd get CPU priority while a wait is measured. The [measurements](docs/measurements.md) have the methods, the targets,
-and the figures for a VIP.
+These figures describe the topology of the quick start: three control plane nodes with local proxies, and up to two
+workers. Each comes from one run in containers that share two {} cores, so real machines will differ.
+The clients, the proxies, the API servers and etcd get CPU priority while a wait is measured. The
+[measurements](docs/measurements.md) have the methods, the targets, and the figures for a VIP.
 """
 # The problems of a row that only miss a target for time or availability. Any other problem is a broken assertion.
 MISSED_TARGET = re.compile(r"no|the API's longest gap is [\d.]+ s|[\d.]+% of the probes failed")

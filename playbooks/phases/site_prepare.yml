@@ -26,8 +26,7 @@
     kube_preflight_api_urls: "{{ __cluster.known_urls }}"
     kube_preflight_groups: "{{ __cluster.members }}"
     kube_preflight_etcd_remove: "{{ __cluster.etcd_leaving }}"
-    kube_preflight_etcd_disk: >-
-      {{ inventory_hostname in __cluster.etcd_hosts and kube_control_plane_etcd_external | default({}) | quorum.kubeadm.as_dict is falsy }}
+    kube_preflight_etcd_disk: "{{ inventory_hostname in __node_needs.etcd_disks }}"
     kube_preflight_restores: "{{ site_restores | default('') }}"
     kube_preflight_kubelet_config: >-
       {{ hostvars[__cluster.control_planes | first | default(inventory_hostname)].kube_control_plane_kubelet_config
@@ -36,7 +35,7 @@
     __kube_preflight_later_stages: true
     __kube_preflight_due: "{{ site_due | default([]) }}"
     __kube_preflight_new: "{{ site_new | default(none) }}"
-    kube_preflight_addon_modules: "{{ __addon_needs.kernel_modules }}"
+    kube_preflight_addon_modules: "{{ __node_needs.kernel_modules }}"
     # The plan reads a value from the inventory for each host. This one is for the hosts that have none.
     kube_preflight_swap: "{{ 'off' if 'kube_host_swap' in hostvars[inventory_hostname] else kube_host_swap | default('off') }}"
   tasks:
@@ -45,16 +44,18 @@
       vars:
         api_route_creates: true
 
-    - name: Plan | Find the kernel modules that the add-ons need
+    - name: Plan | Find out what the settings need on the machines
       quorum.kubeadm.step:
-        name: addon_needs
-      register: __addon_needs
+        name: node_needs
+      register: __node_needs
       run_once: true
 
     - name: Plan | Read the host's facts
       ansible.builtin.import_role:
         name: quorum.kubeadm.kube_preflight
         rolespec_validate: false
+      vars:
+        kube_preflight_kubelet_config: "{{ __node_needs.kubelet_config }}"
 
     - name: Plan | Check for unfinished operations
       ansible.builtin.import_tasks: ../tasks/cluster/check_unfinished.yml
@@ -263,7 +264,7 @@
     kube_host_os_family: &os_family "{{ __kube_preflight_node.node.os.family }}"
     kube_host_installed_packages: &packages "{{ __kube_preflight_node.node.installed_packages }}"
     kube_host_kernel_packages: "{{ __kube_preflight_node.node.kernel.missing_packages | default([]) }}"
-    kube_host_addon_modules: "{{ __addon_needs.kernel_modules if inventory_hostname in __cluster.nodes else [] }}"
+    kube_host_addon_modules: "{{ __node_needs.kernel_modules if inventory_hostname in __cluster.nodes else [] }}"
     kube_lb_os_family: *os_family
     kube_lb_installed_packages: *packages
     kube_bundle_arch: "{{ __kube_preflight_node.node.release_arch }}"

@@ -13,7 +13,6 @@ import time
 from datetime import datetime, timezone
 from typing import Any
 
-from ansible.errors import AnsibleActionFail
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.node_facts.options import (
@@ -23,7 +22,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.node_facts.options 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import derived_facts
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import CollectionAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.variable_options import options_from
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.variable_options import Variables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import component_settings, desired_settings
 
 # The options of node_info that each of its variants lacks. The smallest variant comes first.
@@ -71,12 +70,5 @@ class ActionModule(CollectionAction):
     def options(self, task_vars: dict[str, Any]) -> dict[str, Any]:
         """The module's options, with the values of the variables that `variables` names."""
         options = dict(self._task.args)
-
-        def value_of(name: str) -> Any:
-            if name not in task_vars:
-                raise AnsibleActionFail(
-                    f"node_info: `variables` has {name}, which is not set. Next: Set this variable or remove it"
-                )
-            return self._templar.template(task_vars[name])
-
-        return options | options_from(options.pop("variables", None) or {}, value_of)
+        names = options.pop("variables", None) or {}
+        return options | Variables(task_vars, self._templar.template).options(names)

@@ -29,6 +29,7 @@ options:
         of the same name.
       - Several names give one list with all their values. For suboptions, use a mapping with a name for each.
       - V(NAME.KEY) is the text at that key of a mapping, or empty if either is missing.
+      - Among several names, V(NAME?) is skipped if the variable is not set.
       - With many hosts, this is faster on the Ansible host than a template for each option.
     type: dict
 extends_documentation_fragment:

@@ -181,9 +181,7 @@ def test_names_that_a_role_reads_are_its_own_or_shared(role: str) -> None:
     shared = {*options(SHARED), *(["kube_control_plane_endpoint"] if role == SHARED else [])}
     if role == "kube_control_plane":
         shared |= {*ETCD_TUNING, "etcd_ca_cert"}
-    # Preflight checks this port on every node with a local proxy.
     shared |= {"__kube_local_endpoint", "__kube_chosen_versions"}
-    shared |= {"kube_lb_health_port"} if role == "kube_preflight" else set()
     for path, text in expressions(role):
         for name in undeclared(text):
             own = name.startswith((f"{role}_", f"__{role}_", "ansible_"))

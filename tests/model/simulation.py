@@ -57,7 +57,7 @@ class Outcome:
 
 @contextmanager
 def _clock_of(world: World) -> Iterator[None]:
-    model_time = datetime_at(lambda: world.now.timestamp())  # noqa: PLW0108 - `now` changes as time passes
+    model_time = datetime_at(lambda: world.now.timestamp())  # noqa: PLW0108 - the world gets a new time at each step
     with ExitStack() as stack:
         for module in CLOCK_READERS:
             stack.enter_context(patch.object(module, "datetime", model_time))

@@ -15,7 +15,14 @@
       kernel_modules: kube_preflight_addon_modules
       api_urls: kube_preflight_api_urls
       replaced: kube_preflight_replaced
-      watch_ports: [__kube_preflight_ports, kube_api_port, kube_api_bind_port, kube_preflight_lb_health_port, __kube_preflight_proxy_ports]
+      watch_ports:
+        - __kube_preflight_ports
+        - __kube_preflight_more_ports
+        - kube_api_port
+        - kube_api_bind_port
+        - kube_local_proxy_port
+        - kube_preflight_lb_health_port
+        - kube_lb_health_port?
       arp_probe: {address: kube_preflight_arp_address}
       vrrp_listen_seconds: kube_preflight_vrrp_listen_seconds
       settle_seconds: kube_preflight_settle_seconds

@@ -49,7 +49,7 @@ import json, os, pathlib
 from ansible.plugins.action import ActionBase
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.role_inputs import derived_facts
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
-from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.variable_options import options_from
+from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.variable_options import Variables
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.site import desired_settings
 
 
@@ -61,7 +61,7 @@ class ActionModule(ActionBase):
         name = self._task.action.rpartition(".")[2]
         host = self._task.delegate_to or task_vars["inventory_hostname"]
         asked = dict(self._task.args)
-        asked |= options_from(asked.pop("variables", {}), lambda key: self._templar.template(task_vars[key]))
+        asked |= Variables(task_vars, self._templar.template).options(asked.pop("variables", {}))
         with open(home / "calls.jsonl", "a") as stream:
             stream.write(json.dumps([name, host, plain(asked), self._task.check_mode]) + "\\n")
         # A file for each host: with a thousand of them, none reads what the others answer.
