@@ -174,7 +174,8 @@ def remove(settings: Settings, names: Sequence[str]) -> None:
 
 
 def down(settings: Settings) -> None:
-    remove(settings, list(containers(settings)))
+    # A leftover disk would turn the next lab's node of that name into a VM.
+    remove(settings, list(dict.fromkeys([*containers(settings), *settings.vm_names()])))
     set_cpu_weight()
     network.remove(settings)
 

@@ -127,6 +127,13 @@ class Settings:
     def is_vm(self, node: str) -> bool:
         return self.vm_directory(node).is_dir()
 
+    def vm_names(self) -> list[str]:
+        """The nodes that have a VM's disk, even if their containers are gone."""
+        prefix = self.container("")
+        names = [disk.name.removeprefix(prefix) for disk in (self.cache / "vms").glob(f"{prefix}*")]
+        # The name of another lab can start with this one's.
+        return sorted(filter(NODE_NAME.fullmatch, names))
+
     def node(self, name: str) -> LabNode:
         """Look up a node by its name."""
         match = NODE_NAME.fullmatch(name)

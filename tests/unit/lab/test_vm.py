@@ -115,6 +115,16 @@ def test_a_vm_stays_a_vm_until_it_is_removed(lab: Settings, commands: list[list[
     assert podman.exec_argv(lab, "w3", ["true"])[0] == "podman"
 
 
+def test_down_removes_the_disk_of_a_vm_whose_container_is_gone(lab: Settings, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(nodes.network, "remove", lambda _settings: None)
+    monkeypatch.setattr(nodes, "set_cpu_weight", lambda: None)
+    own, of_another_lab = lab.vm_directory("w1"), lab.vm_directory("second-w1")
+    for disk in (own, of_another_lab):
+        disk.mkdir(parents=True)
+    nodes.down(lab)
+    assert (own.exists(), of_another_lab.exists()) == (False, True)
+
+
 def test_an_existing_container_is_not_replaced_with_a_vm(lab: Settings) -> None:
     with pytest.raises(LabError, match="recreate --vm w1"):
         nodes.virtual_nodes(["w1"], ["w1"], {"w1": machine(lab, "w1")})
