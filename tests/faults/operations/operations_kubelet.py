@@ -159,7 +159,7 @@ def cloud_addons(site: Site) -> list[dict[str, Any]]:
 
 def without_controller(site: Site) -> str:
     run = play(site, "site", "-e", "kubelet_cloud_provider=external")
-    named = UNINITIALIZED in json.dumps(run.verify) and "Check CoreDNS" not in run.text
+    named = UNINITIALIZED in json.dumps(run.verify) and "Restart CoreDNS" not in run.text
     return problem_of(run) or ("" if named else f"verify does not name the taint: {run.verify}")
 
 
