@@ -18,7 +18,6 @@ BENCH, FAULTS = ROOT / "bench" / "results" / "details.md", ROOT / "tests" / "fau
 RUN = re.compile(r"^([^,\n]+), `([^`]+)`, \d+ cores ", re.MULTILINE)
 HARDWARE = re.compile(r"`, (\d+ cores \(.+?\), [\d.]+ GiB), ")
 VERSIONS = re.compile(r"Kubernetes (\S+) \(upgrades: from (\S+)\)")
-ORIGIN = re.compile(r"`, \d+ cores \(.*?(?: Commit (\S+)\.)?$", re.MULTILINE)
 Row = Mapping[str, str]
 
 
@@ -41,16 +40,6 @@ class Section:
     def versions(self) -> tuple[str, ...]:
         """The Kubernetes version under test, and the version that upgrades started from."""
         return self.search(VERSIONS.pattern)
-
-    @property
-    def run(self) -> str:
-        """The time and the command, which identify the latest run."""
-        return "{}, `{}`".format(*self.search(f"(?m){RUN.pattern}"))
-
-    @property
-    def commits(self) -> list[str]:
-        """The commits of its parts, latest run first. It is "" for a part that recorded none."""
-        return list(dict.fromkeys(ORIGIN.findall(self.text)))
 
     @property
     def hardware(self) -> list[str]:

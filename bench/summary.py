@@ -1,19 +1,19 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Builds a RESULTS.md from recorded results: one row for each benchmark or campaign."""
+"""Builds a RESULTS.md from recorded results: one row for each benchmark."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Mapping
 
 from bench.recorded import VERSIONS, Section, parse
 from bench.tables import table
 
 
-def _origin(section: Section, uses_kubernetes: bool) -> list[str | None]:
+def _origin(section: Section) -> list[str | None]:
     versions = VERSIONS.search(section.text)
-    return [versions[1] if versions and uses_kubernetes else None, section.date, ", ".join(section.processors)]
+    return [versions[1] if versions else None, section.date, ", ".join(section.processors)]
 
 
 def summarize(
@@ -21,13 +21,12 @@ def summarize(
     subjects: Mapping[str, str],
     details: str,
     columns: Mapping[str, Callable[[str, Section | None], str | None]],
-    without_kubernetes: Collection[str] = (),
 ) -> str:
     """The whole page. `subjects` describes each name. `columns` get the name, and its section if it has run."""
     recorded = parse(details)
     rows = []
     for name, subject in subjects.items():
         section = recorded.get(name)
-        origin = _origin(section, name not in without_kubernetes) if section else [None, None, None]
+        origin = _origin(section) if section else [None, None, None]
         rows.append([f"`{name}`", subject, *origin, *(cell(name, section) for cell in columns.values())])
     return "\n".join([intro, *table(["Name", "Subject", "Kubernetes", "Date", "CPU", *columns], rows)])

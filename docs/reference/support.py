@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
+from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.version import parse_version
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import (
@@ -15,21 +16,18 @@ from bench.recorded import FAULTS, Section, has_failed, sections
 
 from .source import load, table
 
-Claim = Mapping[str, str]
+Claim = Mapping[str, Any]
 
 
 def proven(claims: Iterable[Claim], results: Mapping[str, Section]) -> Iterator[tuple[str, str]]:
-    """The version and text of each claim whose rows have all passed."""
+    """The version and text of each claim whose step has run and passed."""
     for claim in claims:
-        section = results[claim["from"]]
-        if any(map(has_failed, section.select("result", claim.get("row", "")))):
+        section = results.get(claim["from"])
+        recorded = [row for row in section.rows if row["step"] == str(claim["step"])] if section else []
+        if not section or not recorded or has_failed(recorded[0]):
             continue
-        version, before = section.versions
-        if "version" in claim:
-            (version,) = section.search(claim["version"])
-        if "column" in claim:
-            version = section.select(claim["column"], claim["row"])[0][claim["column"]]
-        yield version, claim["text"].format(before=before)
+        before = section.versions[1]
+        yield recorded[0]["Kubernetes"], claim["text"].format(before=before)
         if "{before}" in claim["text"]:
             yield before, "installed"
 

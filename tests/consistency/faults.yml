@@ -2,12 +2,8 @@
 # Which tests and campaigns show what happens in each fault of tests/faults/FAULTS.md, by its number there.
 # tests/consistency/test_faults.py checks that each of them exists.
 1:
-  - python3 -m tests.faults anywhere-site
-  - python3 -m tests.faults anywhere-remove
-  - python3 -m tests.faults anywhere-replace
-  - python3 -m tests.faults interrupted
-  - python3 -m tests.faults upgrades-killed
-  - python3 -m tests.faults upgrades-stopped
+  - python3 -m tests.faults killed-runs
+  - python3 -m tests.faults upgrade
   - tests/unit/plugins/module_utils/kubeadm/test_kubeadm_run.py::test_failed_run_leaves_the_marker_and_the_next_one_resumes
   - tests/unit/plugins/module_utils/kubeadm/test_resumed_join.py::test_a_ready_node_is_joined_again_when_the_cluster_has_lost_it
   - tests/unit/plugins/module_utils/host/test_host_config_plan.py::test_a_killed_run_is_finished_by_the_next
@@ -23,7 +19,7 @@
   - tests/unit/plugins/module_utils/site/test_site_plan.py::test_fault_02_ca_made_but_init_not_begun
   - tests/unit/plugins/module_utils/site/test_site_plan.py::test_two_beginnings_are_refused
   - tests/integration/test_kubeadm_init.py::test_ca_of_an_interrupted_init_is_used_again
-  - python3 -m tests.faults interrupted
+  - python3 -m tests.faults killed-runs
 3:
   - tests/unit/plugins/module_utils/site/test_etcd_plan.py::test_fault_3_what_a_join_of_stacked_etcd_left_is_swept_before_the_next_one
   - tests/unit/plugins/module_utils/etcd/test_etcd_membership.py::test_an_orphan_without_a_record_is_watched_for_a_lease_and_then_removed
@@ -45,7 +41,7 @@
   - tests/integration/test_certificate_key.py::test_a_secret_whose_token_is_gone_has_expired
   - tests/unit/plugins/module_utils/kube/test_bootstrap_tokens.py::test_whether_a_token_will_serve
 6:
-  - python3 -m tests.faults pairs
+  - python3 -m tests.faults secrets
   - tests/integration/test_run_lock.py::test_of_two_runs_started_together_exactly_one_goes_on
   - tests/integration/test_run_lock.py::test_a_holder_of_which_nothing_is_left_is_taken_over_when_its_lease_ends
   - tests/integration/test_run_lock.py::test_a_stale_holders_next_change_is_refused
@@ -55,7 +51,7 @@
   - tests/consistency/test_fence.py::test_what_changes_something_is_fenced
   - tests/consistency/test_fence.py::test_what_changes_a_cluster_takes_the_lock_first
 7:
-  - python3 -m tests.faults upgrades-stopped
+  - python3 -m tests.faults upgrade
   - tests/unit/plugins/module_utils/upgrade/test_upgrade_check.py::test_a_healthy_cluster_is_never_refused_in_the_middle
   - tests/unit/plugins/module_utils/upgrade/test_upgrade_order.py::test_killed_anywhere_it_goes_on_with_the_first_that_is_not_done
   - tests/unit/plugins/action/test_upgrade_record.py::test_a_run_that_stops_says_what_is_left_and_how_to_go_on
@@ -72,7 +68,7 @@
   - tests/unit/plugins/module_utils/kubeadm/test_node_settled.py::test_restarting_processes_are_named
   - tests/unit/plugins/modules/test_static_pods.py::test_missing_image_stops_nothing
 10:
-  - python3 -m tests.faults sources-broken
+  - python3 -m tests.faults install
   - tests/unit/plugins/module_utils/software/test_fetch.py::test_fault_10_wrong_checksum_names_both
   - tests/unit/plugins/module_utils/software/test_repository_key.py::test_fault_10_a_mirror_that_carries_the_old_file
   - tests/unit/plugins/module_utils/software/test_openpgp.py::test_fault_10_an_expired_key
@@ -105,7 +101,6 @@
   - tests/unit/plugins/module_utils/verify/test_verify_leftovers.py::test_a_node_and_a_member_that_were_removed
   - tests/unit/plugins/module_utils/verify/test_verify_leftovers.py::test_backends_are_the_control_planes
 13:
-  - python3 -m tests.faults losses-external
   - python3 -m tests.faults external-etcd
   - tests/unit/plugins/module_utils/site/test_etcd_plan.py::test_fault_13_a_dead_machine_is_replaced_by_another
   - tests/unit/plugins/module_utils/removal/test_removal_replace.py::test_a_machine_of_an_external_etcd_by_one_of_another_name
@@ -119,8 +114,8 @@
   - tests/unit/plugins/module_utils/site/test_site_plan_properties.py::test_a_cluster_never_begins_beside_evidence
   - tests/unit/plugins/module_utils/site/test_site_plan_properties.py::test_no_etcd_begins_beside_another
 15:
-  - python3 -m tests.faults quorum-lost
-  - python3 -m tests.faults recover-other
+  - python3 -m tests.faults losses
+  - python3 -m tests.faults external-etcd
   - tests/unit/plays/test_lost_quorum_plays.py::test_fault_15_and_19_nothing_is_changed_without_a_majority
   - tests/unit/plays/test_lost_quorum_plays.py::test_every_playbook_that_changes_a_cluster_is_tried
   - tests/unit/plugins/modules/test_node_reset.py::test_an_etcd_that_cannot_be_asked_is_refused
@@ -139,7 +134,7 @@
   - python3 -m bench faults
   - python3 -m bench vrrp
   - python3 -m tests.faults losses
-  - python3 -m tests.faults colocated
+  - python3 -m tests.faults install
   - tests/unit/plugins/module_utils/verify/test_verify.py::test_the_vip_is_on_exactly_one_machine
   - tests/unit/plugins/module_utils/verify/test_verify.py::test_services
   - tests/unit/plugins/action/test_verify_report.py::test_a_vip_on_two_load_balancers_fails_the_play_and_names_both
@@ -153,10 +148,10 @@
   - tests/integration/test_kube_endpoints.py::test_a_dead_virtual_address_is_passed_over
   - tests/integration/test_cluster_verify.py::test_a_dead_vip_over_a_living_api_server
 19:
-  - python3 -m tests.faults partition
+  - python3 -m tests.faults losses
   - tests/unit/plays/test_lost_quorum_plays.py::test_fault_15_and_19_nothing_is_changed_without_a_majority
   - tests/unit/plays/test_site_plays.py::test_a_refusal_names_host_cause_and_next_command_and_calls_nothing_that_changes
-  - python3 -m tests.faults etcd-truth
+  - python3 -m tests.faults etcd-checks
   - tests/integration/test_etcd_gate.py::test_without_a_quorum_nothing_is_allowed
   - tests/integration/test_etcd_member.py::test_a_dead_member_is_replaced_by_its_id_and_without_a_quorum_nothing_moves
   - tests/unit/plugins/module_utils/removal/test_removal_state.py::test_a_look_without_a_majority_counts_only_where_there_is_no_other
@@ -174,17 +169,17 @@
   - tests/unit/plugins/module_utils/etcd/test_etcd_hashes.py::test_differing_members
 22:
   - tests/integration/test_etcd_truth_table.py::test_a_full_disk_stops_one_member_and_no_other
-  - python3 -m tests.faults etcd-truth
+  - python3 -m tests.faults etcd-checks
 23:
   - tests/unit/plugins/module_utils/preflight/test_preflight_cluster.py::test_fault_23_even_count_that_is_asked_for
   - tests/unit/plugins/module_utils/removal/test_removal.py::test_truth_table
   - tests/unit/plugins/module_utils/etcd/test_quorum.py::test_every_cluster_up_to_nine_voters
   - tests/unit/plugins/module_utils/etcd/test_membership_properties.py::test_no_sequence_of_allowed_steps_loses_the_quorum
   - tests/unit/plugins/module_utils/site/test_etcd_plan.py::test_what_may_not_leave
-  - python3 -m tests.faults etcd-truth
+  - python3 -m tests.faults etcd-checks
   - python3 -m tests.faults external-etcd
 24:
-  - python3 -m tests.faults snapshot-flips
+  - python3 -m tests.faults etcd-checks
   - tests/integration/test_restore_etcd.py::test_invalid_snapshot_stops_nothing
   - tests/integration/test_etcd_snapshot.py::test_every_flipped_bit_is_refused
   - tests/integration/test_etcd_snapshot.py::test_what_is_no_snapshot_is_refused_with_what_it_is
@@ -199,20 +194,20 @@
   - tests/unit/plugins/module_utils/restore/test_restore_plan.py::test_blank_machine_joins_afterwards
   - tests/unit/plugins/module_utils/restore/test_restore_plan.py::test_interrupted_run_is_finished_by_the_same_command
 26:
-  - python3 -m tests.faults renewal
+  - python3 -m tests.faults rotation
   - tests/integration/test_certificate_renewal.py::test_expired_certificates_and_no_api
   - tests/unit/plays/test_renewal_plays.py::test_with_everything_expired_and_no_api_the_files_come_first_and_no_gate_stops_it
   - tests/unit/plugins/module_utils/certificates/test_renewal_plan.py::test_with_expired_certificates_files_come_before_restarts
   - tests/unit/plugins/module_utils/certificates/test_host_renewal_run.py::test_interrupted_run_is_finished_by_the_next
   - tests/integration/test_certificate_info.py::test_expired_certificates_and_a_dead_api
 27:
-  - python3 -m tests.faults renewal
+  - python3 -m tests.faults rotation
   - tests/unit/plays/test_renewal_plays.py::test_kubelets_with_an_expired_certificate_get_another_one
   - tests/unit/plugins/module_utils/certificates/test_host_renewal_plan.py::test_expired_kubelet_certificate
   - tests/unit/plugins/module_utils/certificates/test_host_renewal_plan.py::test_interrupted_renewal_of_a_kubelet_certificate
   - tests/unit/plugins/module_utils/certificates/test_host_renewal_run.py::test_workers_old_certificate_is_moved_after_the_join_is_marked
 28:
-  - python3 -m tests.faults renewal
+  - python3 -m tests.faults rotation
   - tests/integration/test_certificate_renewal.py::test_ca_that_expires_first_is_refused
   - tests/unit/plugins/module_utils/certificates/test_host_renewal_plan.py::test_unusable_ca_is_refused
   - tests/unit/plugins/module_utils/certificates/test_certificate_checks.py::test_ca_that_expires_first_makes_renewal_useless

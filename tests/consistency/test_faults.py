@@ -11,7 +11,7 @@ import pytest
 
 from bench.__main__ import PARTS
 from tests.consistency.repo import ROOT, load
-from tests.faults.__main__ import CAMPAIGNS
+from tests.faults.catalog import CAMPAIGNS
 
 COUNT = 43
 ROW = re.compile(r"^\| (\d+) \| [^|]+ \| [^|]+ \|$", re.MULTILINE)

@@ -6,16 +6,22 @@ import pytest
 
 from bench.recorded import Section
 from docs.reference import figures, support
+from tests.consistency.repo import ROOT, load
+from tests.faults.catalog import CAMPAIGNS
 
-ROWS = [{"step": "upgrade", "result": "passed"}, {"step": "restore", "result": "**members differ**"}]
+ROWS = [
+    {"step": "1", "Kubernetes": "1.37.1", "result": "passed"},
+    {"step": "2", "Kubernetes": "1.37.1", "result": "**members differ**"},
+]
 RESULTS = {"life": Section("life", "", "", ROWS, "Kubernetes 1.37.1 (upgrades: from 1.36.2).")}
 
 
-def test_what_has_failed_is_not_claimed() -> None:
+def test_what_has_failed_or_not_run_is_not_claimed() -> None:
     claims = [
-        {"text": "upgraded from {before}", "from": "life", "row": "upgrade"},
-        {"text": "restored", "from": "life", "row": "restore"},
-        {"text": "everything", "from": "life"},
+        {"text": "upgraded from {before}", "from": "life", "step": 1},
+        {"text": "restored", "from": "life", "step": 2},
+        {"text": "not run yet", "from": "life", "step": 10},
+        {"text": "no results yet", "from": "other", "step": 1},
     ]
     said = {row[-1] for row in support.rows(support.proven(claims, RESULTS))}
     assert said == {"1.37.1: upgraded from 1.36.2", "1.36.2: installed", "Untested"}
@@ -23,8 +29,8 @@ def test_what_has_failed_is_not_claimed() -> None:
 
 def test_a_figure_from_a_failed_row_is_labeled() -> None:
     section = Section("life", "", "", [{**row, "s": "12.4"} for row in ROWS], "")
-    assert figures.value({"take": ["s"], "row": "upgrade"}, section) == "12 s"
-    assert figures.value({"take": ["s"], "row": "restore"}, section) == "**Failed**: 12 s"
+    assert figures.value({"take": ["s"], "row": "1"}, section) == "12 s"
+    assert figures.value({"take": ["s"], "row": "2"}, section) == "**Failed**: 12 s"
 
 
 def test_a_missed_target_is_printed_next_to_the_figure_and_is_no_failure() -> None:
@@ -54,6 +60,6 @@ def test_a_gap_is_published_with_its_invalid_runs() -> None:
     assert shown == [("1.7 s", "3, 1"), ("No valid run", "0, 3")]
 
 
-def test_a_claim_without_a_result_is_an_error() -> None:
-    with pytest.raises(LookupError, match="renew"):
-        list(support.proven([{"text": "renewed", "from": "life", "row": "renew"}], RESULTS))
+def test_every_claim_names_a_step_that_exists() -> None:
+    claims = load(ROOT / "docs" / "reference" / "support.yml")
+    assert not [claim for claim in claims if claim["step"] not in CAMPAIGNS[claim["from"]].steps]

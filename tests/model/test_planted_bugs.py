@@ -1,4 +1,4 @@
-"""The model can fail. `python3 -m tests.faults planted-bugs` plants all of the bugs."""
+"""The model can fail. `python3 -m tests.faults model` plants all of the bugs."""
 
 from __future__ import annotations
 

@@ -18,6 +18,7 @@ import re
 import shutil
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -34,7 +35,6 @@ from tests.e2e.support import Run, Site
 from tests.faults.addons import addons_apps as apps
 from tests.faults.addons import addons_availability, addons_example, addons_thanos
 from tests.faults.recovery.restore import RESTORE, SNAPSHOT, RestoreCampaign
-from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import newest_backup, save_output, save_text
 from tests.faults.support.killing import kill_when
@@ -53,6 +53,10 @@ CONTENT = random.Random(0).randbytes(8 << 20)
 DENIAL = "must not be privileged"
 REMOVE = "playbooks/remove_addon.yml"
 SETTINGS = {"traefik": {"crds": True}}
+SETUP = (
+    "2 load balancers that are also the monitors, 1 control plane (3 in steps 52 and 53), 2 workers, and an S3 "
+    "server outside the cluster. The images are the lab's own builds. Requests come from the lab's host."
+)
 
 
 class AddonLab(Site):
@@ -489,11 +493,7 @@ class AddonCampaign:
         return self.policy() or self.restored(addons_example.VELERO_BUCKET)
 
 
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = (
-        "2 load balancers that are also the monitors, 1 control plane (3 in steps 52 and 53), 2 workers, and an S3 "
-        "server outside the cluster. The images are the lab's own builds. Requests come from the lab's host. The "
-        "times are not a benchmark."
-    )
-    return numbered_steps.section("The add-on catalog", setup, data)
+def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[NumberedStep]:
+    """A lab from `make lab` can be reused, and needs `up --monitors` for the Thanos steps."""
+    lab = AddonLab(replace(site.settings, monitored=True), MACHINES, site.work)
+    return AddonCampaign(lab, only, reuse=reuse).steps()

@@ -7,19 +7,23 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import Any
 
 from lab import addons
 from lab.releases import release
 from lab.shell import say, wait_for
 from tests.e2e.support import Run, Site
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
-from tests.faults.support.steps import StepResult, problem_of, refused, run_steps
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import (
+    problem_of,
+    refused,
+)
 from tests.lanes import KUBE_VERSION
 
 MACHINES = ("lb1", "cp1", "w1", "w2")
-CPUS = 0.0
 NODES = MACHINES[1:]
 NAME = "busy"
 MOST = 3
@@ -28,6 +32,10 @@ SCALE_SECONDS = 300.0
 BUSY = ["logs-generator", "--log-lines-total=3600000", "--run-duration=1h"]
 IDLE = ["pause"]
 REMOVAL = re.compile(r"kubectl (delete .*)")
+SETUP = (
+    "1 load balancer, 1 control plane and 2 workers. metrics-server's image is built from source, and its manifest "
+    "has the checksum of the published one."
+)
 
 
 def workload(arguments: list[str]) -> dict[str, Any]:
@@ -142,18 +150,20 @@ class MetricsServerCampaign:
         left = self.site.kubectl("get", "apiservices,deployments,services,clusterroles,serviceaccounts", *label)
         return f"left: {left}" if left else ""
 
-    def steps(self) -> Iterator[StepResult]:
-        yield from run_steps(
-            (
-                ("its image and manifest are built, fresh machines started", self.build),
-                ("kubelets that nobody can verify: `site` refuses it", self.unverified),
-                ("`site` from fresh machines, with metrics-server", self.install),
-                ("`site` again: nothing changes", self.again),
-                ("its two pods are on two workers", self.hosts),
-                ("`kubectl top nodes` has figures of every node", self.top),
-                (f"busy pods: an autoscaler makes {MOST} of one", self.grows),
-                ("idle pods: it makes one of them", self.shrinks),
-                ("a worker is drained: `kubectl top nodes` still answers", self.drained),
-                ("out of the list: `verify` says how to remove it, and the command does", self.removed),
-            )
+    def steps(self) -> Steps:
+        return (
+            ("its image and manifest are built, fresh machines started", self.build),
+            ("kubelets that nobody can verify: `site` refuses it", self.unverified),
+            ("`site` from fresh machines, with metrics-server", self.install),
+            ("`site` again: nothing changes", self.again),
+            ("its two pods are on two workers", self.hosts),
+            ("`kubectl top nodes` has figures of every node", self.top),
+            (f"busy pods: an autoscaler makes {MOST} of one", self.grows),
+            ("idle pods: it makes one of them", self.shrinks),
+            ("a worker is drained: `kubectl top nodes` still answers", self.drained),
+            ("out of the list: `verify` says how to remove it, and the command does", self.removed),
         )
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    return numbered_steps.run(site, {1: MetricsServerCampaign(site).steps()}, only)

@@ -11,10 +11,10 @@ from __future__ import annotations
 
 import json
 import re
-import time
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qsl
@@ -34,10 +34,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.proof_policy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.proof_sandbox import Sandbox
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catalog
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons.published import render_addons
-from bench.tables import source_line, table
 from lab.addon_files import Wanted, local_copy
 from lab.cache import file_sha256
-from tests.faults.reports.report_rows import Run, numbered, verdict
+from tests.e2e.support import Site
+from tests.faults.support import numbered_steps
+from tests.faults.support.numbered_steps import NumberedStep
+from tests.faults.support.steps import outcome
 from tests.integration.addon_cluster import World
 from tests.integration.servers import client_context, start_cluster, start_etcd
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
@@ -61,20 +63,20 @@ CREATED_AT_RUNTIME = {
     ),
     "/apis/custom.metrics.k8s.io/v1beta1": "/apis/apiregistration.k8s.io/v1/apiservices/v1beta1.custom.metrics.k8s.io",
 }
+SETUP = (
+    "One etcd and one API server with strict field validation, without nodes or webhooks, so no pod runs. Each add-on "
+    "is installed with all options, changed to its required settings, and removed. A second run must change nothing. "
+    "A repacked chart was packed from upstream's source code, so its pinned checksum was not checked."
+)
 
 
 @dataclass
 class Validation:
-    """One add-on on one Kubernetes version. repacked: its chart was packed from upstream's source code."""
+    """One add-on on one Kubernetes version, and the number of its objects."""
 
-    number: int
     name: str
-    version: str
     kubernetes: str
-    repacked: bool
     objects: int = 0
-    seconds: float = 0.0
-    problem: str = ""
 
 
 class StrictWorld(World):
@@ -284,42 +286,18 @@ def cases() -> list[tuple[str, str]]:
     ]
 
 
-def rows(cache: Path, work: Path, only: Collection[int]) -> Iterator[Validation]:
-    """only: the numbers of the rows to run, or empty for all. A missing file is reported before the first row."""
-    chosen = {number: case for number, case in enumerate(cases(), 1) if not only or number in only}
-    files = {name: upstream_files(cache, name) for name in dict(chosen.values())}
-    for number, (name, version) in chosen.items():
-        repacked = any(file.sha256 != file_sha256(path) for file, path in files[name].items() if file.addon == name)
-        row = Validation(number, name, catalog.load(name).version, version, repacked)
-        found, began = list[str](), time.monotonic()
-        try:
-            found.extend(problems(row, files[name], work / str(number)))
-        except KubeadmError as exc:
-            found.append(str(exc))
-        yield replace(row, seconds=time.monotonic() - began, problem="; ".join(dict.fromkeys(found)))
+def validate(site: Site, name: str, version: str) -> str:
+    site.version, row, found = version, Validation(name, version), list[str]()
+    files = upstream_files(site.settings.cache, name)
+    is_repacked = any(file.sha256 != file_sha256(path) for file, path in files.items() if file.addon == name)
+    try:
+        found.extend(problems(row, files, site.work / f"{name}-{version}"))
+    except KubeadmError as exc:
+        found.append(str(exc))
+    note = f"{row.objects} objects, {'repacked chart' if is_repacked else 'as pinned'}"
+    return outcome(dict.fromkeys(found), note, is_recoverable=True)
 
 
-def section(data: Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    lines = [
-        [
-            *(run["number"], run["name"], run["version"], run["kubernetes"]),
-            *("repacked chart" if run["repacked"] else "as pinned", run["objects"], verdict(run["problem"], "passed")),
-        ]
-        for run in numbered(data)
-    ]
-    done = {(run["name"], run["kubernetes"]) for run in data["runs"]}
-    pending = [f"{name} on {version}" for name, version in cases() if (name, version) not in done]
-    return [
-        "## Add-ons on an API server without nodes",
-        "",
-        *source_line(data),
-        "One etcd and one API server with strict field validation, without nodes or webhooks. No pod runs. Each add-on "
-        "is installed with all options, changed to its required settings, and removed. A second run must change "
-        "nothing. The campaign also checks the list of images, the replicas, pod admission, the paths of conditions "
-        "and the objects of proofs. A repacked chart was packed from upstream's source code, so the run did not check "
-        "its pinned checksum.",
-        "",
-        *table(["row", "add-on", "version", "Kubernetes", "files", "objects", "result"], lines),
-        *([f"Not run yet: {', '.join(pending)}.", ""] if pending else []),
-    ]
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    steps = [(f"{name} {catalog.load(name).version}", partial(validate, site, name, kube)) for name, kube in cases()]
+    return numbered_steps.run(site, {1: steps}, only)

@@ -29,7 +29,6 @@ from tests.e2e.support import Run, Site
 from tests.faults.adoption import adoption_client, adoption_cluster
 from tests.faults.adoption.adoption_cluster import API_MANIFEST, EDITED_FLAG, KUBELET_FLAG, MACHINES, PLANE, WORKER
 from tests.faults.adoption.adoption_workload import LEDGER, SHOP, traffic
-from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
 from tests.faults.support.killing import Point, kill_at
@@ -63,6 +62,12 @@ grep -qsx 'ETCD_INITIAL_CLUSTER=[^,]*' /etc/etcd.env && pods="$pods kube-control
 ids=$(for pod in $pods; do ctr -n k8s.io containers list -q 'labels."io.kubernetes.pod.name"~='$pod; done 2>/dev/null)
 ctr -n k8s.io tasks list 2>/dev/null | awk -v ids="$(echo $ids)" '$3 == "RUNNING" && !index(ids, $1) {print $1, $2}'
 """
+SETUP = (
+    f"1 control plane and 1 worker, built with kubeadm by hand. Clients send {RATE:g} request a second to the "
+    f"API, and {adoption_client.RATE} to each workload. `{SHOP}` has two replicas. `{LEDGER}` has a local volume "
+    "on the only worker, so it stops while that node is drained. A gap is the longest time without an answer, and "
+    "the load is the host's five-minute average."
+)
 
 
 def play(site: Site, playbook: str, *arguments: str) -> Run:
@@ -336,14 +341,3 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     site.minutes, site.version = MINUTES, resumed_version(site, only) or adoption_cluster.OLDEST
     site.admin = NEW_PLANES[0] if only and min(only) == len(steps(site)) else PLANE
     return numbered_steps.run(site, {1: steps(site), 20: rollback_steps(site)}, only)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = (
-        f"1 control plane and 1 worker, built with kubeadm by hand. Clients send {RATE:g} request a second to the "
-        f"API, and {adoption_client.RATE} to each workload. `{SHOP}` has two replicas. `{LEDGER}` has a local volume "
-        "on the only worker, so it stops while that node is drained. A gap is the longest time without an answer, and "
-        "the load is the host's five-minute average. The times are not a benchmark."
-    )
-    return numbered_steps.section("Adoption", setup, data)

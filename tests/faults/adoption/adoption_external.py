@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Adopt an imitation of kubespray's layout whose etcd runs on dedicated machines. With --keep, each step can run alone:
 
-python3 -m tests.faults adoption-external --keep --points 1-4
+python3 -m tests.faults adoption --keep --points 401-404
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from tests.faults.adoption import adoption, adoption_kubespray
 from tests.faults.adoption.adoption_cluster import PLANE, WORKER
 from tests.faults.adoption.adoption_ha import INSTALLED
 from tests.faults.adoption.adoption_ha_cluster import PORT
-from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 
 MACHINES = (PLANE, WORKER, "etcd1", "etcd2", "etcd3")
+SETUP = "1 control plane, 1 worker, and 3 machines with etcd as a host service."
 
 
 def steps(site: Site) -> Steps:
@@ -40,9 +40,3 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     """`only` selects steps by number (empty means all)."""
     site.minutes, site.admin, site.version = adoption.MINUTES, PLANE, INSTALLED
     return numbered_steps.run(site, {1: steps(site)}, only)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = "1 control plane, 1 worker, and 3 machines with etcd as a host service. The times are not a benchmark."
-    return numbered_steps.section("Adoption with etcd on dedicated machines", setup, data)

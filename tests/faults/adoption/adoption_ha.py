@@ -5,7 +5,7 @@
 
 With --keep, each step can run alone, and a failed step can run again:
 
-    python3 -m tests.faults adoption-ha --keep --points 1-4
+    python3 -m tests.faults adoption --keep --points 101-104
 """
 
 from __future__ import annotations
@@ -29,7 +29,6 @@ from tests.faults.adoption.adoption import play, unchanged
 from tests.faults.adoption.adoption_cluster import EXTRAS, PLANE, WORKER
 from tests.faults.adoption.adoption_ha_cluster import BALANCER, NODES, PLANES, PORT, lost_settings
 from tests.faults.operations import operations_drift
-from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import UNSEEN_SECONDS
 from tests.faults.support.numbered_steps import NumberedStep, Steps
@@ -37,6 +36,11 @@ from tests.faults.support.steps import Failed, Passed, StepAction, problem_of
 
 INSTALLED, UPGRADED = "1.36.3", "1.37.3"
 FALSE_CLAIMS = ("there is no audit log", "Secrets are not encrypted at rest")
+SETUP = (
+    "3 control planes and 1 worker, built with kubeadm by hand behind a dedicated HAProxy and a name that only the "
+    "nodes resolve. After each step, every API server must read an old Secret, encrypt a new one with the original "
+    "key and apply the original audit policy, and etcd must serve its metrics to other machines."
+)
 
 
 def build(site: Site) -> str:
@@ -176,13 +180,3 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     site.minutes, site.admin = adoption.MINUTES, PLANES[1]
     site.version = adoption.resumed_version(site, only) or INSTALLED
     return numbered_steps.run(site, {1: steps(site)}, only)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = (
-        "3 control planes and 1 worker, built with kubeadm by hand behind a dedicated HAProxy and a name that only the "
-        "nodes resolve. After each step, every API server must read an old Secret, encrypt a new one with the original "
-        "key and apply the original audit policy, and etcd must serve its metrics to other machines."
-    )
-    return numbered_steps.section("Adoption of a highly available cluster", setup, data)

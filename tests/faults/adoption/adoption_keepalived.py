@@ -3,10 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Adopt three control planes that run their own keepalived and HAProxy, take the VIP over, and replace one.
 
-With --keep, each step can run alone. Steps 6 and 7 can be left out together:
+With --keep, each step can run alone. Steps 206 and 207 can be left out together:
 
-    python3 -m tests.faults adoption-keepalived --keep --points 1-5
-    python3 -m tests.faults adoption-keepalived --keep --points 8
+    python3 -m tests.faults adoption --keep --points 201-205
+    python3 -m tests.faults adoption --keep --points 208
 """
 
 from __future__ import annotations
@@ -31,16 +31,19 @@ from tests.faults.adoption import adoption, adoption_cluster
 from tests.faults.adoption.adoption import play
 from tests.faults.adoption.adoption_cluster import EXTRAS, PLANE, PREFLIGHT, WAIT_SECONDS, shell
 from tests.faults.adoption.adoption_ha_cluster import PLANES
-from tests.faults.reports import report_rows
-from tests.faults.support import logged_campaign, numbered_steps
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import UNSEEN_SECONDS
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Failed, Passed, problem_of, refused
 from tests.hand_built_balancer import HAPROXY, KEEPALIVED, PASSWORD, PORT, balancer_files
 
-STEPS = range(1, 9)
 GAP_SECONDS, RATE = 2.0, 5.0
 NINE_YEARS = 9 * 365 * 86400
+SETUP = (
+    "3 control planes, built with kubeadm by hand, with certificates for ten years. Each runs HAProxy, and "
+    f"keepalived with VRRP 2, multicast, a password and preemption. A client sends {RATE:g} requests a second to "
+    "the VIP, and a gap is the longest time without an answer."
+)
 
 
 def balancer_of(site: Site, node: str) -> dict[str, str]:
@@ -131,7 +134,9 @@ def take_over(site: Site) -> str:
     list_balancers(site, listed=True)
     run = play(site, "adopt", "-e", "adopt_vip=true")
     left = [node for node in PLANES if "auth_pass" in site.on(node, "cat", KEEPALIVED)]
-    problem = problem_of(run) if run.status or run.verify else "it was already taken over: continue with step 6 or 8"
+    problem = (
+        problem_of(run) if run.status or run.verify else "it was already taken over: continue with step 206 or 208"
+    )
     problems = [problem, f"the original instance remains on {left}" if left else "", _has_one_holder(site)]
     return "; ".join(filter(None, [*problems, "the password is printed" * (PASSWORD[:8] in run.text)]))
 
@@ -200,13 +205,3 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     """`only` selects steps by number (empty means all)."""
     site.minutes, site.admin = adoption.MINUTES, PLANES[1]
     return numbered_steps.run(site, {1: steps(site)}, only)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = (
-        "3 control planes, built with kubeadm by hand, with certificates for ten years. Each runs HAProxy, and "
-        f"keepalived with VRRP 2, multicast, a password and preemption. A client sends {RATE:g} requests a second to "
-        "the VIP, and a gap is the longest time without an answer."
-    )
-    return logged_campaign.section("Adoption of a cluster with its own keepalived", setup, STEPS, data)

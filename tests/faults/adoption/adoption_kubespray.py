@@ -3,13 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Adopt a cluster with kubespray's default layout, and operate it. Every original setting must stay in effect.
 
-Step 1 builds an imitation. The other steps also accept a lab on which kubespray itself has built cp1 to cp3 and w1.
+Step 301 builds an imitation. The other steps also accept a lab on which kubespray itself has built cp1 to cp3 and w1.
 With --keep, each step can run alone:
 
-    python3 -m tests.faults adoption-kubespray --keep --points 1-5
-    FAULTS_LAB_NAME=NAME python3 -m tests.faults adoption-kubespray --keep --points 2-19
+    python3 -m tests.faults adoption --keep --points 301-305
+    FAULTS_LAB_NAME=NAME python3 -m tests.faults adoption --keep --points 302-319
 
-Steps 1 to 6 also run with one control plane, which is faster and needs only the default release's bundle: set
+Steps 301 to 306 also run with one control plane, which is faster and needs only the default release's bundle: set
 ADOPTION_CONTROL_PLANES=1.
 """
 
@@ -48,7 +48,6 @@ from tests.faults.adoption.adoption_kubespray_cluster import (
     members,
     planes,
 )
-from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import UNSEEN_SECONDS
 from tests.faults.support.killing import Point, kill_at
@@ -74,6 +73,10 @@ KUBELET_FIELDS = (
 )  # fmt: skip
 ETCD_SETTINGS = "cat /proc/$(pgrep -xo etcd)/cmdline /proc/$(pgrep -xo etcd)/environ | tr '\\0' '\\n'"
 ETCD_CA = f"cat {ETC}/pki/etcd/ca.crt 2>/dev/null || cat {ETCD_SSL}/ca.pem"
+SETUP = (
+    "Control planes with etcd as a host service, and 1 worker. There are 3, unless step 302 says otherwise. "
+    "It also says whether kubespray built them or they imitate its layout."
+)
 
 
 def build(site: Site) -> str:
@@ -317,12 +320,3 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     site.minutes, site.admin = adoption.MINUTES, planes(site)[:2][-1]
     site.version = adoption.resumed_version(site, only) or INSTALLED
     return numbered_steps.run(site, {1: steps(site)}, only)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = (
-        "Control planes with etcd as a host service, and 1 worker. There are 3, unless step 2 says otherwise. "
-        "It also says whether kubespray built them or they imitate its layout. The times are not a benchmark."
-    )
-    return numbered_steps.section("Adoption of kubespray's layout", setup, data)

@@ -5,23 +5,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
 from functools import partial
 
 from tests.e2e.support import Run, Site
 from tests.faults.diagnosis.awkward_cluster import CORDONED, DEAD_OUTSIDER, FULL, READY_OUTSIDER, AwkwardCluster
-from tests.faults.operations import operations
-from tests.faults.reports import report_rows
-from tests.faults.support import logged_campaign, numbered_steps
-from tests.faults.support.numbered_steps import NumberedStep
+from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import Passed, problem_of
 
-MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1", "w2")
 VERIFY = "playbooks/verify.yml"
 RESTARTED = ("cp1", "w2")
 WARNINGS = {("probe pods", FULL), ("nodes", CORDONED), ("nodes", READY_OUTSIDER), ("nodes", DEAD_OUTSIDER)}
 SETUP = (
-    "Three control planes and two workers. One node is full, one cordoned and two tainted. Two Node objects without a "
+    "In steps 2 and 3, one node is full, one cordoned and two tainted. Two Node objects without a "
     "kubelet are outside the inventory, one of them Ready. There are finished pods, one with CoreDNS's label, and a "
     "webhook behind an ExternalName Service, which no request calls. Each new namespace gets a LimitRange and a "
     "default-deny NetworkPolicy. flannel does not enforce that policy."
@@ -43,11 +38,6 @@ def check_report(run: Run, expected: set[tuple[str, str]], pairs: int) -> str:
     if network != [f"{pairs} of {pairs} responded"]:
         return f"expected {pairs} pairs of nodes, found {network}"
     return Passed(f"{pairs} pairs of nodes tested")
-
-
-def install(site: Site) -> str:
-    site.cluster.recreate()
-    return problem_of(site.play("site.yml"))
 
 
 def verify(site: Site) -> str:
@@ -72,17 +62,10 @@ def restart(site: Site) -> str:
     return result if result or not unchanged else f"not restarted: {unchanged}"
 
 
-def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
-    site.minutes = operations.MINUTES
-    steps: numbered_steps.Steps = [
-        ("a cluster is installed", partial(install, site)),
+def steps(site: Site) -> Steps:
+    """These need a cluster that has had no fault, because they expect no other warning."""
+    return [
         ("`verify` passes, and warns only about the full, cordoned and extra nodes", partial(verify, site)),
         ("`rolling_restart` restarts an API server and the kubelets of cp1 and w2", partial(restart, site)),
         ("with everything undone, `verify` tests all nodes", lambda: check_report(site.play(VERIFY), set(), 20)),
     ]
-    return numbered_steps.run(site, {1: steps}, only)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    return logged_campaign.section("An awkward but healthy cluster", SETUP, range(1, 5), data)

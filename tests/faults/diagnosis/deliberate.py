@@ -17,7 +17,6 @@ from tests.faults.diagnosis.deliberate_differences import DIFFERENCES, harmful_a
 from tests.faults.diagnosis.diagnosis_faults import DEAD_API, PLANES, Fault, dropped, edited, on
 from tests.faults.diagnosis.diagnosis_unseen import restart, restore, rewrite
 from tests.faults.operations import operations
-from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep
@@ -54,6 +53,8 @@ NO_SANDBOX = Fault(
 REPAIRED = ((WRONG_SERVER,), (WRONG_ADDRESS, LOST_TRAFFIC), (NO_SANDBOX, DEAD_API))
 # One incident needs load balancers, and the repair of another is a reboot, which would undo the differences.
 KNOWN = [fault for fault in incidents.FAULTS if fault.undo and "lb1" not in fault.inject[0][0]]
+_NAMES = ", ".join(difference.name for difference in DIFFERENCES)
+SETUP = f"Three control planes and two workers with local proxies, and these differences: {_NAMES}."
 
 
 def install(site: Site) -> str:
@@ -98,10 +99,3 @@ def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[Numbered
         *((diagnosis.title([fault]), partial(only_harmless, site, [fault])) for fault in KNOWN),
     ]
     return diagnosis.run_steps(site, steps, only, reuse=reuse, first=install)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    differences = ", ".join(difference.name for difference in DIFFERENCES)
-    setup = f"Three control planes and two workers with local proxies, and these differences: {differences}."
-    return numbered_steps.section("Deliberate differences", setup, data)

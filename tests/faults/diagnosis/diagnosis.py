@@ -24,10 +24,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps i
 from lab import faults as lab_faults
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
-from tests.faults.diagnosis import diagnosis_outage
+from tests.faults.diagnosis import awkward, diagnosis_outage
 from tests.faults.diagnosis.diagnosis_faults import CASES, Fault, Script
 from tests.faults.operations import operations
-from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep
@@ -38,6 +37,7 @@ MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1", "w2")
 VERIFY = "playbooks/verify.yml"
 # The kubelet's back-off lasts up to five minutes.
 RECOVERY_SECONDS = 330
+SETUP = f"One load balancer, three control planes and two workers. {awkward.SETUP}"
 
 
 def causes_of(rows: Sequence[Row], status: str) -> list[Row]:
@@ -175,7 +175,7 @@ def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[Numbered
         ("`status` is no slower than a `site` that changes nothing", partial(diagnosis_outage.status_is_fast, site)),
         ("`status` and `support_bundle` without the API and with a dead machine", partial(outage, site)),
     ]
-    return run_steps(site, steps, only, reuse=reuse)
+    return run_steps(site, [*awkward.steps(site), *steps], only, reuse=reuse)
 
 
 def run_steps(
@@ -194,15 +194,3 @@ def run_steps(
             yield result
             if result.problem and (number == 1 or recovered(site)):
                 return
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    cases = dict(enumerate(CASES, 2))
-    problems = {row["number"]: row["problem"] for row in data["runs"] if row["number"] in cases}
-    score = f"{sum(not problem for problem in problems.values())} of {len(problems)} faults and combinations passed."
-    if missing := [title(faults) for number, faults in cases.items() if number not in problems]:
-        score += f" Not run: {'; '.join(missing)}."
-    return numbered_steps.section(
-        "Diagnosis", f"One load balancer, three control planes and two workers. {score}", data
-    )

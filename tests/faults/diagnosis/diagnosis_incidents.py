@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Faults from on-call incidents, for the campaign `incidents`."""
+"""Faults from on-call incidents, for incidents.py."""
 
 from __future__ import annotations
 

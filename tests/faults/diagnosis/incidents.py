@@ -17,14 +17,13 @@ from tests.faults.diagnosis.diagnosis_faults import Fault
 from tests.faults.diagnosis.diagnosis_incidents import INCIDENTS
 from tests.faults.diagnosis.diagnosis_unseen import UNSEEN
 from tests.faults.operations import operations
-from tests.faults.reports import report_rows
-from tests.faults.support import numbered_steps
 from tests.faults.support.numbered_steps import NumberedStep
 from tests.faults.support.steps import Failed, Passed
 
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
 FAULTS = (*INCIDENTS, *UNSEEN)
 RECOVERY_SECONDS = 70
+SETUP = "Two load balancers, three control planes and two workers. `verify` had no rule for these faults."
 
 
 def repair(site: Site, row: diagnosis.Row) -> str:
@@ -60,8 +59,3 @@ def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[Numbered
     site.minutes = operations.MINUTES
     steps = [(diagnosis.title((fault,)), partial(score, site, fault)) for fault in FAULTS]
     return diagnosis.run_steps(site, steps, only, reuse=reuse)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    return numbered_steps.section("Incidents", "Two load balancers, three control planes and two workers.", data)

@@ -10,15 +10,20 @@ carried out. A refused one is passed to its module, which must refuse it too.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.client import to_base64
+from tests.e2e.support import Site
 from tests.faults.etcd.etcd_writer import EtcdWriter
 from tests.faults.etcd.member_faults import FAULTS, MemberFaults, breakable
+from tests.faults.support import numbered_steps
+from tests.faults.support.numbered_steps import NumberedStep
+from tests.faults.support.steps import outcome
 from tests.integration.etcd_cluster import EtcdCluster, eventually
 from tests.integration.servers import client_context
 
@@ -27,8 +32,13 @@ CLUSTERS = [(voters, lost) for voters in range(1, 8) for lost in range((voters -
 TIMES: dict[str, Any] = {"timeout": 2.0, "sample_seconds": 1.0, "wait_seconds": 60.0}
 # A gate may refuse because the machine is busy: wait up to this many seconds, as the playbooks do.
 PATIENCE = 15.0
-# Writes per second, and how many seconds an allowed operation may interrupt them.
-RATE, GAP = 50, 5.0
+# How many seconds an allowed operation may interrupt the writes.
+GAP = 5.0
+SETUP = (
+    "Real etcd clusters on the loopback interface, whose voters are killed, frozen, cut off or out of disk space "
+    "while a client writes. Each operation that a gate allows is carried out, and each one that it refuses must also "
+    "be refused by its module. In the end, all members must have the same hash and every acknowledged write."
+)
 
 
 def quorum(members: int) -> int:
@@ -73,7 +83,6 @@ class GateResult:
     acknowledged: int = 0
     gap: float = 0.0
     problem: str = ""
-    cluster: str = ""
     checked: int = 0
     missing: int = 0
 
@@ -373,8 +382,17 @@ def cluster_rows(directory: Path, voters: int, lost: int) -> list[GateResult]:
         return trial.rows
 
 
-def rows(directory: Path, clusters: list[tuple[int, int]]) -> Iterator[GateResult]:
-    for voters, lost in clusters:
-        for row in cluster_rows(directory / f"{voters}-{lost}", voters, lost):
-            row.cluster = f"{voters}-{lost}"
-            yield row
+def try_cluster(directory: Path, voters: int, lost: int) -> str:
+    tried = cluster_rows(directory / f"{voters}-{lost}", voters, lost)
+    allowed_actions = ", ".join(row.action for row in tried if row.wanted) or "nothing"
+    note = f"allowed: {allowed_actions}; longest gap {max(row.gap for row in tried):.1f} s"
+    note += f"; {tried[-1].missing} of {tried[-1].checked} acknowledged writes lost"
+    return outcome([f"{row.action}: {row.problem}" for row in tried if row.problem], note, is_recoverable=True)
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    steps = [
+        (f"{lost} of {voters} voters are unhealthy", partial(try_cluster, site.work, voters, lost))
+        for voters, lost in CLUSTERS
+    ]
+    return numbered_steps.run(site, {1: steps}, only)

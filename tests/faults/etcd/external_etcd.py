@@ -1,11 +1,12 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""etcd on dedicated machines: install, run again, reconfigure, grow, shrink, replace a dead machine, upgrade."""
+"""etcd on dedicated machines. One cluster is reconfigured and scaled, and another is upgraded and loses members."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -15,8 +16,12 @@ from lab.releases import release
 from lab.shell import say
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, Watched
+from tests.faults.nodes.losses import LossCampaign
+from tests.faults.recovery.recover_other import RecoveryCampaign
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
-from tests.faults.support.steps import StepResult, problem_of, run_steps
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", *(f"etcd{number}" for number in range(1, 6)))
@@ -29,7 +34,15 @@ PROBES_PER_SECOND = 2.0
 CONFIGURED = ("-e", "etcd_heartbeat_ms=150")
 SCALE = "playbooks/scale_etcd.yml"
 STARTED = ("systemctl", "show", "--property=ActiveEnterTimestampMonotonic", "--value", "etcd")
-Play = Callable[..., Run]
+SETUP = (
+    "2 load balancers, 3 control planes, 1 worker and 5 etcd machines, of which 3 are in the first inventory. etcd's "
+    "member list and the API servers' command lines are checked after each change."
+)
+UPGRADED_SETUP = (
+    "1 load balancer, 2 control planes, 1 worker and 3 etcd machines, each limited to one core. etcd's version is that "
+    "of the running processes. After a recovery, exactly the expected objects must exist, and the worker's containers "
+    "must be the same. From step 121 on, there is a third control plane, and the losses are probed as in `losses`."
+)
 
 
 def members(count: int) -> Callable[[dict[str, Any]], None]:
@@ -79,6 +92,7 @@ class ExternalEtcdCampaign:
         return ""
 
     def begin(self) -> str:
+        self.site.cluster.recreate()
         return self.converge("site.yml", 3) or self.healthy(3)
 
     def configure(self) -> str:
@@ -146,35 +160,47 @@ class ExternalEtcdCampaign:
         outage = silence if seen.silence > OUTAGE_SECONDS else ""
         return problem or outage or "; ".join(seen.ledger) or self.healthy(3)
 
-    def steps(self) -> Iterator[StepResult]:
-        """Run the steps, stopping at the first failure."""
-        self.site.cluster.recreate()
-        yield from run_steps(
+    def steps(self) -> Steps:
+        return (
+            ("`site` from fresh machines, 3 members", self.begin),
             (
-                ("`site` from fresh machines, 3 members", self.begin),
-                (
-                    "`site` again: nothing changes, one call a machine",
-                    lambda: self.converge("site.yml", 3, unchanged=True),
-                ),
-                ("another heartbeat: every member restarted behind the gate", self.configure),
-                ("`scale_etcd`: 3 members become 5, the API servers use them", self.grow),
-                ("`scale_etcd` to 4: refused, nothing changes", self.refuse_even),
-                ("`scale_etcd`: 5 become 3, the data is kept", self.shrink),
-                ("a machine killed for good, another one in its place", self.replace),
-                ("`site` from fresh machines, 5 members", self.five),
-                ("`site` again: nothing changes", lambda: self.converge("site.yml", 5, unchanged=True)),
-            )
+                "`site` again: nothing changes, one call a machine",
+                lambda: self.converge("site.yml", 3, unchanged=True),
+            ),
+            ("another heartbeat: every member restarted behind the gate", self.configure),
+            ("`scale_etcd`: 3 members become 5, the API servers use them", self.grow),
+            ("`scale_etcd` to 4: refused, nothing changes", self.refuse_even),
+            ("`scale_etcd`: 5 become 3, the data is kept", self.shrink),
+            ("a machine killed for good, another one in its place", self.replace),
+            ("`site` from fresh machines, 5 members", self.five),
+            ("`site` again: nothing changes", lambda: self.converge("site.yml", 5, unchanged=True)),
         )
 
-    def upgrades(self) -> Iterator[StepResult]:
+    def upgrades(self) -> Steps:
         """Upgrade from the previous version: etcd first, then Kubernetes."""
-        yield from run_steps(
-            (
-                (f"`site` from fresh machines with Kubernetes {KUBE_VERSION_BEFORE}, 3 members", self.older),
-                (f"`upgrade_etcd`: {release(KUBE_VERSION).etcd} under the older Kubernetes", self.upgrade_etcd),
-                ("`site` with the older Kubernetes: nothing changes", self.between),
-                (f"`upgrade` to {KUBE_VERSION}: no outage, no write is lost", self.upgrade),
-                # Nothing has been verified for the new release yet, so this run makes more than one call.
-                ("`site`: nothing changes", lambda: problem_of(self.play("site.yml", 3), unchanged=True)),
-            )
+        return (
+            (f"`site` from fresh machines with Kubernetes {KUBE_VERSION_BEFORE}, 3 members", self.older),
+            (f"`upgrade_etcd`: {release(KUBE_VERSION).etcd} under the older Kubernetes", self.upgrade_etcd),
+            ("`site` with the older Kubernetes: nothing changes", self.between),
+            (f"`upgrade` to {KUBE_VERSION}: no outage, no write is lost", self.upgrade),
+            # Nothing has been verified for the new release yet, so this run makes more than one call.
+            ("`site`: nothing changes", lambda: problem_of(self.play("site.yml", 3), unchanged=True)),
         )
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    return numbered_steps.run(site, {1: ExternalEtcdCampaign(site).steps()}, only)
+
+
+def upgraded_rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    losses = LossCampaign(site)
+    groups: dict[int, Steps] = {
+        1: ExternalEtcdCampaign(site).upgrades(),
+        11: RecoveryCampaign(site, "etcd1", ("etcd2", "etcd3")).external_steps(),
+        21: [
+            ("a third control plane joins, and a workload starts", lambda: losses.join("cp3") or losses.serve()),
+            ("`replace_node` replaces a lost etcd machine under its name", partial(losses.replace, "etcd2")),
+            ("`replace_node` replaces another under a new name", partial(losses.replace, "etcd3", "etcd4")),
+        ],
+    }
+    return numbered_steps.run(site, groups, only)

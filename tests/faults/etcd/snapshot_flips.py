@@ -11,12 +11,15 @@ from __future__ import annotations
 
 import random
 import shutil
-import time
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from collections.abc import Callable, Collection, Iterator
+from functools import partial
 from pathlib import Path
 from typing import Any
 
+from tests.e2e.support import Site
+from tests.faults.support import numbered_steps
+from tests.faults.support.numbered_steps import NumberedStep
+from tests.faults.support.steps import outcome
 from tests.integration.etcd_cluster import EtcdCluster
 from tests.integration.servers import program
 from tests.integration.support import run_module
@@ -25,18 +28,10 @@ SEED = 20260131
 FLIPS, CUTS = 200, 50
 # Like Kubernetes: many small objects, some written repeatedly.
 KEYS, WRITES = 300, 900
-
-
-@dataclass
-class DamagedSnapshots:
-    """One kind of damage. refused: number of files that both modules refused; problem: files that one accepted."""
-
-    kind: str
-    tried: int
-    refused: int
-    seconds: float
-    size: int
-    problem: str = ""
+SETUP = (
+    "A snapshot of a real etcd, damaged in ways that a seed decides. Both `etcd_snapshot` and `etcd_restore` must "
+    "refuse each file, and accept the intact one."
+)
 
 
 def checks(work: Path) -> dict[str, Callable[[Path], dict[str, Any]]]:
@@ -104,26 +99,27 @@ def accepting(path: Path, ask: dict[str, Callable[[Path], dict[str, Any]]]) -> l
     return [name for name, check in ask.items() if not check(path).get("failed")]
 
 
-def rows(work: Path) -> Iterator[DamagedSnapshots]:
+def try_all(work: Path) -> str:
     """Check every file. The intact one comes first and last, to show that the modules do not refuse everything."""
     whole, running, ended = snapshot(work)
     ask, path = checks(work), work / "judged.db"
-    yield untouched(whole, path, ask)
+    problems, tried = [untouched(whole, path, ask)], []
     for kind, files in cases(whole, running, ended):
-        began, passed = time.monotonic(), []
+        tried.append(f"{kind}: {len(files)}")
         for name, content in files:
             path.write_bytes(content)
-            takers = accepting(path, ask)
-            passed += [f"{name}: accepted by {' and '.join(takers)}"] if takers else []
-        refused = len(files) - len(passed)
-        yield DamagedSnapshots(kind, len(files), refused, time.monotonic() - began, len(whole), "; ".join(passed))
-    yield untouched(whole, path, ask)
+            if takers := accepting(path, ask):
+                problems.append(f"{kind}, {name}: accepted by {' and '.join(takers)}")
+    problems.append(untouched(whole, path, ask))
     shutil.rmtree(work / "etcd")
+    return outcome(problems, "; ".join(tried))
 
 
-def untouched(whole: bytes, path: Path, ask: dict[str, Callable[[Path], dict[str, Any]]]) -> DamagedSnapshots:
-    began = time.monotonic()
+def untouched(whole: bytes, path: Path, ask: dict[str, Callable[[Path], dict[str, Any]]]) -> str:
     path.write_bytes(whole)
     missing = sorted(set(ask) - set(accepting(path, ask)))
-    problem = f"refused by {', '.join(missing)}" if missing else ""
-    return DamagedSnapshots("nothing changed", 1, len(missing), time.monotonic() - began, len(whole), problem)
+    return f"the intact file was refused by {', '.join(missing)}" if missing else ""
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    return numbered_steps.run(site, {1: [("damaged snapshots are refused", partial(try_all, site.work))]}, only)

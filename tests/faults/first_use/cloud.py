@@ -20,7 +20,6 @@ from lab.shell import wait_for
 from tests.e2e.support import Run, Site
 from tests.faults.first_use import cloud_kubelets, cloud_vms
 from tests.faults.first_use.cloud_stranger import CLOSED, NODE, PUBLISHED, unless_reaches
-from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep
@@ -289,8 +288,3 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
         ("that cluster, built without `init`'s protections, turns them on while it runs", campaign.protect_later),
     ]
     return numbered_steps.run(site, {1: steps, 21: cloud_vms.steps(campaign)}, only)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    return numbered_steps.section("Cloud machines", SETUP, data)

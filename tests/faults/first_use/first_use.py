@@ -36,13 +36,11 @@ from tests.faults.first_use.first_use_lab import (
     warnings_problem,
 )
 from tests.faults.networking.proxy_lab import require
-from tests.faults.reports import report_rows
-from tests.faults.support import logged_campaign
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Failed, Passed
 from tests.lanes import KUBE_VERSION
 
-NAME, STEPS = "first-use", range(1, 14)
+NAME = "first-use"
 MACHINES = ("cp1", "cp2", "cp3")
 ON_EXISTING_CLUSTER = (*range(3, 7), *range(10, 14))
 BACKUP_TIMER = "quorum-kubeadm-etcd-backup.timer"
@@ -69,6 +67,18 @@ etcd_backup_enabled=true
 etcd_backup_interval_hours=24
 kube_host_extra_packages=["{package}"]
 """
+_OVERRIDDEN = ", ".join(f"`{name}`" for name in container_settings())
+SETUP = (
+    "An ordinary user with an empty home directory runs the commands from the pages' text, with DNS names in place "
+    "of the example addresses. The machines are Debian containers that refuse root, and host keys are checked. "
+    "The machines resolve upstream's names to the lab's mock, trust its CA, and have a local Debian repository. "
+    "The host forwards none of their traffic out of the lab. The tutorial's images are imported into them, and its "
+    "manifests are put into the controller's cache. Pebble stands in for Let's Encrypt. "
+    f"One file, `{OVERRIDES}`, is added to the inventory directory. It sets `kube_source_key_fingerprint` and "
+    f"`kube_source_checksums` for the mock, and these variables for containers: {_OVERRIDDEN}, and "
+    "`kube_host_swap: keep` if the lab's host has swap. `init` runs before that, so it reports the findings that "
+    "these variables resolve."
+)
 
 
 def install_tools(lab: FirstUseLab) -> None:
@@ -222,20 +232,3 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     if min(only, default=0) in ON_EXISTING_CLUSTER:
         lab.update_collection()
     return lab.rows(groups(lab), only)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    overrides = ", ".join(f"`{name}`" for name in container_settings())
-    setup = (
-        "An ordinary user with an empty home directory runs the commands from the pages' text, with DNS names in place "
-        "of the example addresses. The machines are Debian containers that refuse root, and host keys are checked. "
-        "The machines resolve upstream's names to the lab's mock, trust its CA, and have a local Debian repository. "
-        "The host forwards none of their traffic out of the lab. The tutorial's images are imported into them, and its "
-        "manifests are put into the controller's cache. Pebble stands in for Let's Encrypt. "
-        f"One file, `{OVERRIDES}`, is added to the inventory directory. It sets `kube_source_key_fingerprint` and "
-        f"`kube_source_checksums` for the mock, and these variables for containers: {overrides}, and "
-        "`kube_host_swap: keep` if the lab's host has swap. `init` runs before that, so it reports the findings that "
-        "these variables resolve."
-    )
-    return logged_campaign.section("First use, as the README describes it", setup, STEPS, data)

@@ -30,16 +30,24 @@ from tests.faults.first_use.first_use_runbooks import commands
 from tests.faults.first_use.first_use_tasks import UPGRADE
 from tests.faults.first_use.quick_start_lab import NODES, PLANES, RATE, RATE_WITHOUT_LIMIT, QuickStartLab, playbook
 from tests.faults.networking.proxy_lab import context_servers, require
-from tests.faults.reports import report_rows
-from tests.faults.support import logged_campaign
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.lanes import KUBE_VERSION
 
-NAME, STEPS = "quick-start", range(1, 14)
+NAME = "quick-start"
 MACHINES, ADDED, WORKER = ("cp1",), ("cp2", "cp3"), "w1"
 COLLEAGUE = f"{INVENTORY}/.kube/alice.kubeconfig"
 # How long kubectl is probed through the DNS name with a dead machine, and how long each process may take.
 DEAD_SECONDS, PATIENCE_SECONDS = 45.0, 60.0
+SETUP = (
+    "One cluster with local proxies and no VIP, on the machines and the controller of `first-use`. "
+    f"`kubectl get nodes` starts with the unedited kubeconfig every {1 / RATE:g} s in planned operations, "
+    f"where the limit for its longest gap is {PLANNED_SECONDS:g} s, and otherwise every "
+    f"{1 / RATE_WITHOUT_LIMIT:g} s. It has CPU priority, as do etcd, the API servers and the proxies. "
+    "The servers have none during the recovery. The limits of "
+    f"`recover_quorum` are {recovery.PREVIEW_SECONDS:g} s for the preview, and {recovery.FIRST_WRITE_SECONDS:g} s "
+    "until the first write. The long-running client is the official Python client, which loads the kubeconfig "
+    "once. It and the DNS name have no limit."
+)
 
 
 def install(lab: QuickStartLab) -> None:
@@ -167,18 +175,3 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     if min(only, default=1) > 1:
         lab.update_collection()
     return lab.rows(groups(lab), only, continues_after=lab.completed)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = (
-        "One cluster with local proxies and no VIP, on the machines and the controller of `first-use`. "
-        f"`kubectl get nodes` starts with the unedited kubeconfig every {1 / RATE:g} s in planned operations, "
-        f"where the limit for its longest gap is {PLANNED_SECONDS:g} s, and otherwise every "
-        f"{1 / RATE_WITHOUT_LIMIT:g} s. It has CPU priority, as do etcd, the API servers and the proxies. "
-        "The servers have none during the recovery. The limits of "
-        f"`recover_quorum` are {recovery.PREVIEW_SECONDS:g} s for the preview, and {recovery.FIRST_WRITE_SECONDS:g} s "
-        "until the first write. The long-running client is the official Python client, which loads the kubeconfig "
-        "once. It and the DNS name have no limit."
-    )
-    return logged_campaign.section("The quick start's cluster", setup, STEPS, data)

@@ -8,9 +8,9 @@ from __future__ import annotations
 import os
 import subprocess
 import tempfile
-import time
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 
 import yaml
@@ -30,14 +30,17 @@ from tests.faults.install.conformance_specs import (
     again,
     choose,
     count,
+    describe,
     left_out,
     listing,
     pattern,
     read,
     read_printed,
 )
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import LOGS, save_output, save_text
-from tests.faults.support.steps import problem_of
+from tests.faults.support.numbered_steps import NumberedStep
+from tests.faults.support.steps import Recoverable, outcome, problem_of
 from tests.faults.upgrade import upgrades
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
@@ -53,6 +56,11 @@ MINUTES = 240
 # If more tests than this fail, running them in parallel is not the cause.
 MOST_AGAIN = 50
 IMPORT = "for archive in {}/*.tar; do ctr --namespace k8s.io images import --local $archive; done"
+SETUP = (
+    "1 or 2 load balancers, 3 control planes, 2 workers, and 3 machines for an external etcd. The suite is built from "
+    "the source of the running version. Its tests run in parallel, and those that fail run again one at a time, "
+    "because two cores carry the tests and all machines: `passed alone`."
+)
 
 
 @dataclass(frozen=True)
@@ -72,61 +80,41 @@ CLUSTERS = (
 )
 
 
-@dataclass(frozen=True)
-class ConformanceRun:
-    """The suite's result on one cluster. `others` lists the tests that did not pass outright."""
-
-    number: int
-    cluster: str
-    seconds: float = 0.0
-    passed: int = 0
-    others: list[SpecResult] = field(default_factory=list)
-    problem: str = ""
-
-
 class ConformanceCampaign:
     """The conformance campaign.
 
-    only: the numbers of the clusters to test; empty means all.
     focus: a regular expression that selects tests by name.
     keep: reuse the cluster kept by an earlier run, if it has the same machines as the first cluster.
     """
 
-    def __init__(self, site: Site, only: Collection[int] = (), focus: str = "", *, keep: bool = False) -> None:
+    def __init__(self, site: Site, focus: str, *, keep: bool) -> None:
         self.site = site
-        self.only = only
         self.focus = focus
         self.keep = keep
 
-    def runs(self) -> Iterator[ConformanceRun]:
+    def run(self, number: int, cluster: ConformanceCluster) -> str:
         suite = conformance.build(self.site.settings.cache, KUBE_VERSION)
         known = [str(test["codename"]) for test in yaml.safe_load(suite.print("--list-conformance-tests"))]
         names = choose(known, self.focus)
         if not names:
             raise LabError(f"No conformance test has a name that matches {self.focus!r}.")
-        for number, cluster in enumerate(CLUSTERS, 1):
-            if not self.only or number in self.only:
-                yield self.run(number, cluster, suite, names)
-
-    def run(self, number: int, cluster: ConformanceCluster, suite: Suite, names: Sequence[str]) -> ConformanceRun:
         if problem := self.build(number, cluster):
-            return ConformanceRun(number, cluster.name, problem=problem)
+            return Recoverable(problem, "")
         self.prepare(suite)
         omitted = left_out(names)
         wanted = sorted(set(names) - {one.name for one in omitted})
-        began = time.monotonic()
         ran = self.test(suite, wanted, f"conformance-{number}") if wanted else []
         failed = [one.name for one in ran if one.ending == FAILED and one.name in names and one.message != NOT_RUN]
         if 0 < len(failed) <= MOST_AGAIN:
             # Two CPUs may be too slow to run several tests at once, which is not the cluster's fault.
             ran = again(ran, self.test(suite, failed, f"conformance-{number}-again", processes=1))
-        seconds, results = time.monotonic() - began, [*ran, *omitted]
+        results = [*ran, *omitted]
         save_text(f"conformance-{number}-tests", text := listing(results))
         counts = count(results)
         say(f"{text}\n{cluster.name}: {', '.join(f'{many} {ending}' for ending, many in counts.items())}")
         others = [one for one in results if one.ending != PASSED]
         problem = f"{counts[FAILED]} failed" if counts[FAILED] else ""
-        return ConformanceRun(number, cluster.name, round(seconds), counts[PASSED], others, problem)
+        return outcome([problem], describe(counts[PASSED], others), is_recoverable=True)
 
     def build(self, number: int, cluster: ConformanceCluster) -> str:
         """Install and upgrade the cluster. Returns the problem, or ""."""
@@ -186,3 +174,9 @@ class ConformanceCampaign:
             if not report.exists():
                 return read_printed(path.read_text(encoding="utf-8", errors="replace"), names)
             return read(report.read_text(encoding="utf-8"), names)
+
+
+def rows(site: Site, only: Collection[int], *, focus: str, reuse: bool) -> Iterator[NumberedStep]:
+    campaign = ConformanceCampaign(site, focus, keep=reuse)
+    steps = [(cluster.name, partial(campaign.run, number, cluster)) for number, cluster in enumerate(CLUSTERS, 1)]
+    return numbered_steps.run(site, {1: steps}, only)

@@ -121,3 +121,10 @@ def count(results: Iterable[SpecResult]) -> dict[str, int]:
     """The number of tests per outcome."""
     endings = [one.ending for one in results]
     return {ending: endings.count(ending) for ending in ENDINGS}
+
+
+def describe(passed: int, others: Sequence[SpecResult]) -> str:
+    """The outcome of a run, with each test that did not pass outright. Those that did not run are only counted."""
+    named = [f"{one.ending}: {one.name} ({one.message})" for one in others if one.message != NOT_RUN]
+    not_run = [f"{len(others) - len(named)} did not run"] if len(others) > len(named) else []
+    return "; ".join([f"{passed} passed", *not_run, *named])

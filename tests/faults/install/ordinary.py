@@ -5,32 +5,26 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Collection, Iterator
-from dataclasses import dataclass, replace
-from typing import Any
+from dataclasses import replace
+from functools import partial
 
 from lab import delivered
 from tests.e2e.support import Run, Site
 from tests.faults.install.ordinary_cases import CASES, MACHINES, REFUSED, UNCHANGED, Groups, OrdinaryCase
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output, slug
-from tests.faults.support.steps import problem_of, refused
+from tests.faults.support.numbered_steps import NumberedStep
+from tests.faults.support.steps import outcome, problem_of, refused
 
 CPUS = 1.0
 # HAProxy and the API server share the same machines, so they need different ports.
 PORT = ("-e", '{"kube_api_port": 8443}')
-
-
-@dataclass(frozen=True)
-class OrdinaryRow:
-    """One case, with the message shown to the user."""
-
-    number: int
-    name: str
-    outcome: str
-    message: str
-    seconds: float
-    problem: str
+SETUP = (
+    "3 machines that each have every role, set up as a provider delivers them. The cases are in "
+    "`tests/faults/install/ordinary_cases.py`. A refused run has changed nothing, and its note is the line that the "
+    "user reads."
+)
 
 
 def three_machines(groups: Groups) -> None:
@@ -54,31 +48,18 @@ def problem_with(case: OrdinaryCase, run: Run) -> str:
     return problem or (f"not said: {'; '.join(missing)}" if missing else "")
 
 
-class OrdinaryCampaign:
-    """Runs the cases in order on the same machines. `only` selects cases by number; empty means all."""
+def try_case(site: Site, case: OrdinaryCase) -> str:
+    if case is CASES[0]:
+        site.cluster.recreate()
+    case.before(site)
+    delivered.put(site.settings, MACHINES, case.burdens)
+    run = site.play(case.playbook, *PORT, *case.arguments, inventory=site.edit(case.inventory, three_machines))
+    delivered.take(site.settings, MACHINES, case.burdens)
+    save_output(f"ordinary-{slug(case.name)[:60]}", run)
+    message = message_of(run.text, case.says[0]) if case.says else ""
+    return outcome([problem_with(case, run) or case.after(site)], message, is_recoverable=True)
 
-    def __init__(self, site: Site, only: Collection[int] = ()) -> None:
-        self.site = site
-        self.only = only
 
-    def rows(self) -> Iterator[OrdinaryRow]:
-        self.site.cluster.recreate()
-        for number, case in enumerate(CASES, 1):
-            if not self.only or number in self.only:
-                yield self.row(number, case)
-
-    def row(self, number: int, case: OrdinaryCase) -> OrdinaryRow:
-        def change(groups: dict[str, Any]) -> None:
-            case.inventory(groups)
-            three_machines(groups)
-
-        case.before(self.site)
-        delivered.put(self.site.settings, MACHINES, case.burdens)
-        began = time.monotonic()
-        run = self.site.play(case.playbook, *PORT, *case.arguments, inventory=self.site.edit(change))
-        seconds = time.monotonic() - began
-        delivered.take(self.site.settings, MACHINES, case.burdens)
-        save_output(f"ordinary-{slug(case.name)[:60]}", run)
-        problem = problem_with(case, run) or case.after(self.site)
-        message = message_of(run.text, case.says[0]) if case.says else ""
-        return OrdinaryRow(number, case.name, case.outcome, message, seconds, problem)
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    steps = [(f"{case.name}: {case.outcome}", partial(try_case, site, case)) for case in CASES]
+    return numbered_steps.run(site, {1: steps}, only)

@@ -5,17 +5,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import dataclass
 
 from lab.shell import parallel
 from tests.e2e.support import Run, Site
 from tests.faults.support.cases import save_output
-from tests.faults.support.steps import StepResult, problem_of, refused, run_steps
+from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.steps import (
+    problem_of,
+    refused,
+)
 
-MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1", "w2")
-# A per-machine limit, so that a starting control plane does not slow down the ones that are serving.
-CPUS = 1.0
 RESET = "playbooks/reset.yml"
 CONFIRM = ("-e", "confirm=kubernetes")
 # Independent of the collection's own check: prints a line for each leftover of a cluster.
@@ -62,11 +62,6 @@ class ResetCampaign:
     def nodes(self) -> list[str]:
         return self.site.kubectl("get", "nodes", "-o", "jsonpath={.items[*].metadata.name}").split()
 
-    def begin(self) -> str:
-        problem = problem_of(self.play("site", "site.yml"))
-        self.authority = self.authority_now()
-        return problem or ("" if self.left("w2") else "the search for leftovers finds nothing on a running node")
-
     def needed(self, name: str) -> str:
         """A host that is still a member must not be reset or changed."""
         run = self.play(f"needed-{name}", RESET, "-e", f"nodes={name}", *CONFIRM)
@@ -86,8 +81,9 @@ class ResetCampaign:
         return run.problem() or (f"changed: {run.changed()}" if run.changed() else "") or self.left("w2")
 
     def back(self) -> str:
-        """Add the worker again on the same machine."""
-        return problem_of(self.play("back", "playbooks/add_nodes.yml", "-e", "nodes=w2"))
+        """Add the worker."""
+        problem = problem_of(self.play("back", "playbooks/add_nodes.yml", "-e", "nodes=w2"))
+        return problem or ("" if self.left("w2") else "the search for leftovers finds nothing on a running node")
 
     def forgotten(self) -> str:
         """Reset a worker whose Node was deleted by hand and that still has everything on its disk."""
@@ -97,28 +93,25 @@ class ResetCampaign:
         return run.problem() or there or self.left("w2")
 
     def everything(self) -> str:
+        self.authority = self.authority_now()
         run = self.play("all", RESET, "-e", "nodes=all", *CONFIRM)
-        return run.problem() or self.left(*MACHINES)
+        return run.problem() or self.left(*self.site.cluster.names)
 
     def again(self) -> str:
         """Install a new cluster; it must have a new CA."""
         problem = problem_of(self.play("again", "site.yml"))
         return problem or ("it has the old CA" if self.authority_now() == self.authority else "")
 
-    def steps(self) -> Iterator[StepResult]:
-        """Run the steps, stopping at the first failure."""
-        self.site.cluster.recreate()
-        yield from run_steps(
-            (
-                ("`site` from fresh machines", self.begin),
-                ("`reset` of a worker that the cluster has: refused", lambda: self.needed("w2")),
-                ("`reset` of a control plane that the cluster has: refused", lambda: self.needed("cp3")),
-                ("`reset` of all with a wrong word: refused", self.without_words),
-                ("the worker removed, then `reset` by its name: blank already", self.removed),
-                ("`add_nodes` on the same machine", self.back),
-                ("its Node deleted by hand, then `reset` by its name: blank", self.forgotten),
-                ("`reset` of all hosts: blank", self.everything),
-                ("`site` on the same machines: a new cluster", self.again),
-                ("`site` again: nothing changes", lambda: problem_of(self.play("end", "site.yml"), unchanged=True)),
-            )
+    def steps(self) -> Steps:
+        """These need a cluster with the worker w2."""
+        return (
+            ("`reset` of a worker that the cluster has: refused", lambda: self.needed("w2")),
+            ("`reset` of a control plane that the cluster has: refused", lambda: self.needed("cp3")),
+            ("`reset` of all with a wrong word: refused", self.without_words),
+            ("the worker removed, then `reset` by its name: nothing to do", self.removed),
+            ("`add_nodes` on the same machine", self.back),
+            ("its Node deleted by hand, then `reset` by its name: nothing is left", self.forgotten),
+            ("`reset` of all hosts: nothing is left", self.everything),
+            ("`site` on the same machines: a new cluster", self.again),
+            ("`site` again: nothing changes", lambda: problem_of(self.play("end", "site.yml"), unchanged=True)),
         )

@@ -9,8 +9,9 @@ import json
 import os
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Any
 
@@ -21,6 +22,10 @@ from lab.publishing import MIRROR, USER, MockUpstream
 from lab.settings import CHECKOUT
 from lab.shell import say
 from tests.e2e.support import PLAYBOOK, Run, Site
+from tests.faults.support import numbered_steps
+from tests.faults.support.cases import save_output, slug
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import outcome
 from tests.lanes import KUBE_VERSION
 
 MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
@@ -42,6 +47,11 @@ insecure = true
 CONTROL_PLANE_IMAGES = ("/kube-apiserver:", "/kube-controller-manager:", "/kube-scheduler:", "/etcd:")
 LIST_IMAGES = "ctr -n k8s.io images ls -q"
 IMPORTS = ("images | ", "pull_images | ")
+SETUP = (
+    "1 load balancer, 3 control planes and 1 worker, fresh for each step. No packet may leave the lab, and a second "
+    "run must change nothing. Upstream's names lead to the lab's mock, and the mirror has a login and its own CA. The "
+    "bundle is made by `bundle`, signed, and shared from host to host."
+)
 
 
 @dataclass(frozen=True)
@@ -151,12 +161,12 @@ class SourceCampaign:
             publishing.down(self.settings)
         variables = self.variables(source, upstream, bundle)
         run, first = self.play(variables)
-        log(f"source-{suite}-{source}", run.text)
+        save_output(f"source-{suite}-{source}", run)
         if run.status or not run.verify.get("ok"):
             return SourceResult(suite, source, first, problem=run.problem() or f"verify: {run.verify.get('counts')}")
         fetched = {name: self._mib(source, upstream, name) for name in MACHINES[1:]}
         again, second = self.play(variables)
-        log(f"source-{suite}-{source}-again", again.text)
+        save_output(f"source-{suite}-{source}-again", again)
         escaped = {name: count for name, count in publishing.rejected_packets(self.settings, MACHINES).items() if count}
         foreign = [ref for ref in inside(self.settings, "w1", LIST_IMAGES).split() if is_control_plane_image(ref)]
         problem = again.problem()
@@ -174,8 +184,8 @@ class SourceCampaign:
             return int(inside(self.settings, name, f"du -sb {DELIVERED}").split()[0]) / (1 << 20)
         return upstream.fetched()[self.settings.node(name).address] / (1 << 20)
 
-    def broken(self) -> Iterator[tuple[str, str]]:
-        """Each broken source, and what is wrong with its error message ("" if nothing)."""
+    def broken(self) -> Iterator[str]:
+        """Try each broken source, and yield the problems."""
         upstream = self.blank(SUITES[0])
         mirror = self.variables("mirror", upstream, None)
         wrong = {"https://github.com/opencontainers/runc/releases/download/v1.5.2/runc.amd64": "0" * 64}
@@ -192,15 +202,34 @@ class SourceCampaign:
         }  # fmt: skip
         for name, (change, words) in cases.items():
             run, _seconds = self.play({**mirror, **change})
-            log(f"broken-{name.replace(' ', '-')}", run.text)
+            save_output(f"broken-{slug(name)}", run)
             active = {node: inside(self.settings, node, SERVICES).split() for node in MACHINES[1:]}
             touched = [node for node, states in active.items() if "active" in states]
             if not run.status:
-                yield name, "site did not fail"
+                yield f"{name}: site did not fail"
             elif words not in run.text:
-                yield name, f"the error message lacks: {words}"
-            else:
-                yield name, f"services were started on {touched}" if touched else ""
+                yield f"{name}: the error message lacks: {words}"
+            elif touched:
+                yield f"{name}: services were started on {touched}"
+
+    @cached_property
+    def bundle(self) -> Path:
+        return self.make_bundle()
+
+    def install(self, suite: str, source: str) -> str:
+        result = self.install_through(suite, source, self.bundle if source == "bundle" else None)
+        fetched = ", ".join(f"{name} {mib:.0f}" for name, mib in result.fetched.items())
+        note = f"first run {result.first:.0f} s, second {result.second:.0f} s; MiB fetched: {fetched}"
+        return outcome([result.problem], note, is_recoverable=True)
+
+    def steps(self) -> Steps:
+        installs = [
+            (f"`site` on Debian {suite} with `kube_source: {source}`", partial(self.install, suite, source))
+            for suite in SUITES
+            for source in ("bundle", "public", "mirror")
+        ]
+        broken = "a portal, a dead mirror, a wrong checksum, an expired key and another key are refused"
+        return [*installs, (broken, lambda: outcome(self.broken()))]
 
 
 def is_control_plane_image(ref: str) -> bool:
@@ -215,7 +244,5 @@ def imports(budget: dict[str, Any]) -> dict[str, float]:
             (("all hosts", "call_seconds"), ("clock", "wall"), ("alone", "alone"))}  # fmt: skip
 
 
-def log(name: str, text: str) -> None:
-    folder = Path(CHECKOUT, ".build", "logs")
-    folder.mkdir(parents=True, exist_ok=True)
-    (folder / f"{name}.log").write_text(text, encoding="utf-8")
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    return numbered_steps.run(site, {1: SourceCampaign(site).steps()}, only)

@@ -13,7 +13,7 @@ import json
 import math
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from functools import partial
 from typing import Any
 
@@ -27,8 +27,10 @@ from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY
 from tests.faults.monitoring.alert_faults import CLOCK, FAULTS, HOST_LOAD, WATCHDOG, AlertFault
 from tests.faults.monitoring.drills import ALLOWED, FEW_REQUESTS, look_at, play_drill
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import lose, save_output, slug
-from tests.faults.support.steps import problem_of
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import Failed, Passed, StepAction, outcome, problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 from tests.monitoring.browser import pictures
 from tests.monitoring.day import DAY_MINUTES, a_day, raw_samples, replay
@@ -55,48 +57,38 @@ QUERY_SECONDS = 120.0
 WELL_SECONDS, POLL_SECONDS = 1200.0, 2.0
 IDLE_MINUTES = 20
 UPGRADE_ROW = 4
+# No fault can create the series of a feature that this cluster does not have. These start the reasons for them.
+FEATURE_IS_OFF = ("the cluster has no ", "Thanos is off")
 LOST = "cp3"
+SETUP = (
+    "2 load balancers that are also the monitors, 3 control planes and 2 workers. An alert's time runs from the fault "
+    f"until Alertmanager has it. During faults, a `for` of more than {LONGEST // 60} minutes is divided by {FACTOR}, "
+    "and rates over several minutes are taken over one. The hosts write their metrics right after each fault."
+)
 HOST_METRICS = "systemctl start quorum-kubeadm-host-metrics.service"
 
 
-@dataclass(frozen=True)
-class AlertRow:
-    """One result row.
-
-    fired: the expected alerts, with the seconds until each fired.
-    also: other alerts that fired at the same time.
-    ended: seconds from the repair until the cluster was healthy, ignoring other alerts with a look-back window.
-    missing: selectors without samples, with the reason.
-    asked: the number of selectors queried.
-    left_out: why the fault was not injected.
-    """
-
-    name: str
-    number: int = 0
-    fault: bool = False
-    seconds: float = 0.0
-    fired: dict[str, float] = field(default_factory=dict)
-    ended: float = 0.0
-    also: list[str] = field(default_factory=list)
-    missing: dict[str, str] = field(default_factory=dict)
-    asked: int = 0
-    left_out: str = ""
-    problem: str = ""
-
-
 class AlertCampaign:
-    def __init__(self, site: Site, only: Collection[int] = (), *, built: bool = False) -> None:
+    def __init__(self, site: Site) -> None:
         self.site = site
-        self.only = only
-        self.built = built
         self.monitor = Monitor(site, "lb1")
         self.known = {WATCHDOG, *HOST_LOAD}
         # Set when the cluster fails to recover, after which no other fault can be measured.
         self.stuck = False
 
-    def rows(self) -> Iterator[AlertRow]:
-        """The first row builds the cluster, unless one was kept from an earlier run."""
-        parts: list[tuple[str, Callable[[], AlertRow]]] = [
+    def rows(self, only: Collection[int], *, reuse: bool = False) -> Iterator[NumberedStep]:
+        """The first step builds the cluster, unless one was kept from an earlier run."""
+        version = KUBE_VERSION_BEFORE if not only or UPGRADE_ROW in only else KUBE_VERSION
+        groups: dict[int, Steps] = {2: [(name, partial(self.attempt, action)) for name, action in self.steps()]}
+        if not reuse:
+            groups = {1: [("a new cluster", lambda: self.install(version) or self.settle())], **groups}
+        elif problem := self.settle():
+            # A row would overwrite a real measurement.
+            raise LabError(f"The cluster that was kept is not healthy: {problem}.", "Run it without --keep")
+        return numbered_steps.run(self.site, groups, {1, *only} if only else ())
+
+    def steps(self) -> Steps:
+        return [
             ("every query of rules and panels", self.queries),
             (f"nothing, for {IDLE_MINUTES} minutes", self.idle),
             (f"an upgrade from {KUBE_VERSION_BEFORE} to {KUBE_VERSION}", self.upgrade),
@@ -107,27 +99,15 @@ class AlertCampaign:
             ("the drill `control_plane`: its alerts are in the report, and are not sent", self.drill),
             ("`verify`, after all faults", self.verify),
         ]
-        first = self.timed("a new cluster", self.build, 1)
-        if not self.built:
-            yield first
-        elif first.problem:
-            # Raise instead of yielding a row, which would overwrite a real measurement.
-            raise LabError(f"The cluster that was kept is not well: {first.problem}.", "Run it without --keep")
-        self.stuck = bool(first.problem)
-        for number, (name, part) in enumerate(parts, 2):
-            if not self.stuck and (not self.only or number in self.only):
-                yield self.timed(name, part, number)
 
-    def timed(self, name: str, part: Callable[[], AlertRow], number: int) -> AlertRow:
-        """Time one row. A failed lab command is recorded as that row's problem."""
-        say(f"alerts: {number}. {name} ...")
-        began = time.monotonic()
+    def attempt(self, action: StepAction) -> str:
+        """A failure stops the run only if the cluster does not recover."""
         try:
-            row = part()
+            result = action()
         except LabError as exc:
-            row = AlertRow(name, problem=str(exc))
-        took = round(time.monotonic() - began, 1)
-        return replace(row, name=name, number=number, seconds=took)
+            result = str(exc)
+        note = result.note if isinstance(result, Passed | Failed) else ""
+        return outcome([result], note, is_recoverable=not self.stuck)
 
     def play(self, name: str, playbook: str, *arguments: str) -> Run:
         run = self.site.play(playbook, *SETTINGS, *arguments)
@@ -146,19 +126,14 @@ class AlertCampaign:
             self.run({" ".join(self.site.cluster.names): HOST_METRICS})
         return problem
 
-    def build(self) -> AlertRow:
-        """Build the cluster and wait until all targets are up and no alert is firing."""
-        # The upgrade row needs a cluster on the previous version.
-        upgraded = not self.only or UPGRADE_ROW in self.only
-        problem = "" if self.built else self.install(KUBE_VERSION_BEFORE if upgraded else KUBE_VERSION)
-        if problem:
-            return AlertRow("", problem=problem)
+    def settle(self) -> str:
+        """Wait until all targets are up and no alert is firing."""
         if not max((float(one["value"][1]) for one in self.wait_query("node_timex_sync_status")), default=0.0):
             self.known.add(CLOCK)
         self.wait_well()
         # Watchdog may fire before a new Prometheus has discovered Alertmanager. It is resent a minute later.
         self.wait(lambda: WATCHDOG in self.monitor.received(), f"Alertmanager has no {WATCHDOG}", LATE_SECONDS)
-        return AlertRow("", problem="; ".join(self.look("well")))
+        return outcome(self.look("well"))
 
     def wait_query(self, expression: str) -> list[dict[str, Any]]:
         """Wait until the query returns a result, and return it."""
@@ -202,7 +177,7 @@ class AlertCampaign:
         taken = pictures({f"lab-{name}": self.monitor.dashboard()}, PICTURES)
         return [picture.problem for picture in taken if picture.problem]
 
-    def queries(self) -> AlertRow:
+    def queries(self) -> str:
         """Check that every series expected on a healthy cluster exists and that every panel has data."""
         missing: dict[str, str] = {}
         lacking: list[str] = []
@@ -216,27 +191,29 @@ class AlertCampaign:
 
         with contextlib.suppress(LabError):
             self.wait(complete, "", QUERY_SECONDS)
-        return AlertRow("", missing=missing, asked=len(all_selectors()), problem="; ".join(lacking))
+        return outcome(
+            lacking, f"{len(all_selectors()) - len(missing)} of {len(all_selectors())} selectors have samples"
+        )
 
-    def late_queries(self) -> AlertRow:
+    def late_queries(self) -> str:
         """Series that a healthy cluster lacks must have appeared during one of the faults."""
         missing = without_samples(lambda selector: self.monitor.count(f"last_over_time({selector}[1d])"))
-        problem = f"never seen: {', '.join(missing)}" if missing else ""
-        return AlertRow("", asked=len(all_selectors()), problem=problem)
+        unseen = [selector for selector, why in missing.items() if not why.startswith(FEATURE_IS_OFF)]
+        return f"never seen: {', '.join(unseen)}" if unseen else ""
 
-    def verify(self) -> AlertRow:
+    def verify(self) -> str:
         """Run verify, then wait for every alert to resolve, including those that no fault waited for."""
         problem = problem_of(self.play("verify", "playbooks/verify.yml"))
         if not problem:
             self.wait_well()
-        return AlertRow("", problem=problem)
+        return problem
 
     def quiet(self, began: float) -> str:
         """Return a problem if any alert has fired since `began`."""
         fired = self.monitor.fired(time.monotonic() - began) - self.known
         return f"fired: {', '.join(sorted(fired))}" if fired else ""
 
-    def idle(self) -> AlertRow:
+    def idle(self) -> str:
         """An idle cluster must fire no alerts, not even when its samples are repeated to fill a whole day."""
         self.monitor.use_rules(rules())
         began = time.monotonic()
@@ -245,9 +222,9 @@ class AlertCampaign:
         recorded = self.monitor.query(raw_samples(IDLE_MINUTES))
         found = complaint(rules(), a_day(recorded, begin, IDLE_MINUTES, self.known))
         day = f"in {DAY_MINUTES // 60} hours of it: {found}" if found else ""
-        return AlertRow("", problem="; ".join(filter(None, [self.quiet(began), day])))
+        return outcome([self.quiet(began), day])
 
-    def upgrade(self) -> AlertRow:
+    def upgrade(self) -> str:
         began = time.monotonic()
         self.site.version = KUBE_VERSION
         problem = problem_of(self.play("upgrade", "playbooks/upgrade.yml", *GENTLY))
@@ -255,9 +232,9 @@ class AlertCampaign:
             minutes = math.ceil((time.monotonic() - began) / 60)
             begin = time.time() - 60 * minutes
             keep_upgrade(replay(self.monitor.query(raw_samples(minutes)), begin, minutes, self.known))
-        return AlertRow("", problem="; ".join(filter(None, [problem, self.quiet(began)])))
+        return outcome([problem, self.quiet(began)])
 
-    def replacement(self) -> AlertRow:
+    def replacement(self) -> str:
         """Replace a machine, as the lost-machines campaign does."""
         began = time.monotonic()
         self.site.version = KUBE_VERSION
@@ -266,38 +243,38 @@ class AlertCampaign:
         lose(self.site, LOST)
         problem = problem_of(self.play("replacement", "playbooks/replace_node.yml", *GENTLY, "-e", f"nodes={LOST}"))
         self.wait_well()
-        return AlertRow("", problem="; ".join(filter(None, [problem, self.quiet(began), self.silenced(before)])))
+        return outcome([problem, self.quiet(began), self.silenced(before)])
 
     def silenced(self, before: Collection[str]) -> str:
         """Return a problem unless the new silences cover only the affected machine and have all expired."""
         new = {found for key, found in self.monitor.silences().items() if key not in before}
         return "" if new == {(LOST, "expired")} else f"silences: {sorted(new)}"
 
-    def drill(self) -> AlertRow:
+    def drill(self) -> str:
         """Run a drill with the shortened rules, as no drill lasts long enough otherwise. Gaps are not checked here."""
         self.monitor.use_rules(FASTER)
         before = self.monitor.silences()
         options = ("-e", "drill=control_plane", "-e", f"nodes={LOST}", "-e", "drill_seconds=90")
         run, report = play_drill(self.site, "watched", *SETTINGS, *options, *FEW_REQUESTS, *ALLOWED)
         if not report:
-            return AlertRow("", problem=run.problem() or "there is no report")
+            return run.problem() or "there is no report"
         told = {(one["alert"], one["about"]) for one in report["alerts"]}
         problem = "" if ("ControllerDown", LOST) in told else f"{report['verdict']}, with the alerts {sorted(told)}"
-        return AlertRow("", problem="; ".join(filter(None, [problem, self.silenced(before), *look_at("watched")])))
+        return outcome([problem, self.silenced(before), *look_at("watched")])
 
     # ------------------------------------------------------------------ faults
 
-    def clock(self) -> AlertRow:
+    def clock(self) -> str:
         """All machines share the host's clock, so this fault cannot be injected. It is either synchronized or not."""
         if CLOCK not in self.known:
-            return AlertRow("", fault=True, left_out="this machine's clock is kept right, and all others share it")
+            return Passed("not tested: the host's clock is synchronized, and all machines share it")
         first = "min(min_over_time(timestamp({})[1d:15s]))".format
         fires = f'ALERTS{{alertname="{CLOCK}",alertstate="firing"}}'
         self.wait_query(fires)
         times = [
             float(self.monitor.query(first(series))[0]["value"][1]) for series in ("node_timex_sync_status", fires)
         ]
-        return AlertRow("", fault=True, fired={CLOCK: round(times[1] - times[0], 1)})
+        return Passed(f"{CLOCK} after {times[1] - times[0]:.0f} s")
 
     def run(self, scripts: Mapping[str, str]) -> None:
         """Run the scripts on their machines. The machines of one entry run in parallel."""
@@ -312,7 +289,7 @@ class AlertCampaign:
         if fault.told_by:
             self.run({fault.told_by: HOST_METRICS})
 
-    def fault(self, fault: AlertFault) -> AlertRow:
+    def fault(self, fault: AlertFault) -> str:
         """Inject the fault, time how long each alert takes to reach Alertmanager, then repair it and await recovery."""
         self.monitor.use_rules(FASTER)
         self.wait_well(fault.alerts)
@@ -336,14 +313,14 @@ class AlertCampaign:
         ended = self.wait_well(fault.alerts)
         also = self.monitor.fired(time.monotonic() - began) - self.known - earlier - set(fault.alerts)
         problems += [f"{name} fired without a cause" for name in fault.never if name in also]
-        return AlertRow(
-            "", fault=True, fired=fired, ended=round(ended, 1), also=sorted(also), problem="; ".join(problems)
-        )  # fmt: skip
+        notes = [f"{name} ({waits(name)}) after {took:.0f} s" for name, took in fired.items()]
+        notes += [f"healthy after {ended:.0f} s", *([f"also fired: {', '.join(sorted(also))}"] if also else [])]
+        return outcome(problems, "; ".join(notes))
 
     def watch(self, fault: AlertFault, began: float) -> tuple[dict[str, float], list[str]]:
         """The seconds until each alert fired, and any problems: late alerts, and alert texts that name no host."""
         fired: dict[str, float] = {}
-        limits = {name: waits + LATE_SECONDS for name, waits in waiting_times().items() if name in fault.alerts}
+        limits = {name: lasting + LATE_SECONDS for name, lasting in waiting_times().items() if name in fault.alerts}
 
         def all_fired() -> bool:
             for name in self.monitor.received() & set(limits) - set(fired):
@@ -374,3 +351,13 @@ def waiting_times() -> dict[str, int]:
     """Each alert's `for` duration in seconds while faults are injected."""
     every = [rule for group in FASTER["groups"] for rule in group["rules"]]
     return {rule["alert"]: seconds(rule.get("for", "")) for rule in every if "alert" in rule}
+
+
+def waits(name: str) -> str:
+    """The alert's `for` duration, and the one that is used here."""
+    lasting, here = next(alert.lasting for alert in ALERTS if alert.name == name), waiting_times()[name]
+    return lasting if seconds(lasting) == here else f"{lasting}, here {here} s"
+
+
+def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[NumberedStep]:
+    return AlertCampaign(Site(replace(site.settings, monitored=True), MACHINES, site.work)).rows(only, reuse=reuse)

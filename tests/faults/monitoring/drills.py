@@ -8,8 +8,7 @@ from __future__ import annotations
 import json
 import shutil
 import time
-from collections.abc import Callable, Collection, Iterator
-from dataclasses import dataclass
+from collections.abc import Collection, Iterator
 from functools import partial
 from typing import Any
 
@@ -23,16 +22,18 @@ from lab.shell import wait_for
 from tests.e2e.support import Run, Site, first_errors
 from tests.e2e.upgrading import state
 from tests.faults.nodes.worker import WorkerCampaign
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
 from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import Recoverable, outcome
 from tests.monitoring.browser import pictures
 
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
 CPUS = 1.0
 ROUNDS = 5
-# The ingress drill needs add-ons, so it is part of their campaign. The partition drill comes last, because the stored
-# results are merged by their numbers.
-NAMES = [name for name in DRILLS if name not in (INGRESS, PARTITION)]
+# The ingress drill needs add-ons, so it is part of their campaign.
+NAMES = [name for name in DRILLS if name != INGRESS]
 DRILL = "playbooks/drill.yml"
 REPORTS = CHECKOUT / ".build" / "drills"
 ALLOWED = ("-e", "kube_drill_allowed=true", "-e", "confirm=kubernetes")
@@ -41,27 +42,14 @@ FEW_REQUESTS = ("-e", "drill_rate=3")
 # The worker that has a pod to evict. For the other drills, the playbook picks the machine.
 WORKER = "w2"
 FAILING = Point("the failure lasts", r"TASK .*Drill \| Measure during the failure", 5)
-ALONE, KILLED = ("control_plane", "load_balancer", "worker_lost"), "its controller is killed"
+ALONE, KILLED = ("control_plane", "load_balancer", "worker_lost", PARTITION), "its controller is killed"
 REBOOTED = "its controller is killed, and the machine loses its power"
 # Time allowed from the kill until the machine has stopped the drill automatically and all pods are healthy.
 RETURN_SECONDS = 240
-
-
-@dataclass(frozen=True)
-class DrillRun:
-    """One drill, with the longest client wait and the expected wait in seconds, during the failure and on recovery."""
-
-    number: int
-    drill: str
-    what: str = ""  # what happens in addition to the drill
-    host: str = ""
-    gap: float = 0.0
-    expected: float = 0.0
-    gap_at_end: float = 0.0
-    expected_at_end: float = 0.0
-    verdict: str = ""
-    seconds: float = 0.0
-    problem: str = ""
+SETUP = (
+    "2 load balancers, 3 control planes and 2 workers, each limited to one core. `drill` runs with its own prober. "
+    "After each drill, the versions, manifests, backends, cordons and add-ons must be those of before."
+)
 
 
 def play_drill(site: Site, name: str, *arguments: str) -> tuple[Run, dict[str, Any]]:
@@ -80,56 +68,40 @@ def look_at(name: str) -> list[str]:
 
 
 class DrillCampaign:
-    def __init__(self, site: Site, only: Collection[int] = (), *, built: bool = False) -> None:
+    def __init__(self, site: Site) -> None:
         self.site = site
-        self.only = only
-        self.built = built
         self.worker = WorkerCampaign(site)
+        # The state before the first drill.
         self.before: dict[str, Any] = {}
 
-    def rows(self) -> Iterator[DrillRun]:
-        if self.built:
-            self.worker.deploy()
-        else:
-            self.worker.build()
-        self.before = state(self.site)
-        parts: list[Callable[[int], DrillRun]] = []
+    def groups(self) -> dict[int, Steps]:
         # Interleave the drills, so that changes in machine load affect them equally.
-        parts += [partial(self.drill, name=name) for _round in range(ROUNDS) for name in NAMES]
-        parts += [partial(self.killed, name=name, power=power) for power in (False, True) for name in ALONE]
-        parts += [partial(self.drill, name=PARTITION)] * ROUNDS
-        parts += [partial(self.killed, name=PARTITION, power=power) for power in (False, True)]
-        for number, part in enumerate(parts, 1):
-            if not self.only or number in self.only:
-                yield part(number)
+        drills = [(f"`{name}`", partial(self.drill, name, turn)) for turn in range(1, ROUNDS + 1) for name in NAMES]
+        killed = [
+            (f"`{name}` stops although {what}", partial(self.killed, name, power=what == REBOOTED))
+            for what in (KILLED, REBOOTED)
+            for name in ALONE
+        ]
+        return {1: [("`site` installs the cluster", self.worker.build), *drills], 51: killed, 71: self.worker.steps()}
 
     def arguments(self, name: str) -> tuple[str, ...]:
         host = ("-e", f"nodes={WORKER}") if name.startswith("worker") else ()
         return ("-e", f"drill={name}", *host, *ALLOWED)
 
-    def drill(self, number: int, name: str) -> DrillRun:
+    def drill(self, name: str, turn: int) -> str:
         """Run one drill and take the result from its own report."""
+        self.before = self.before or state(self.site)
         if name == "worker_drained" and (problem := self.worker.spread()):
-            return DrillRun(number, name, problem=problem)
-        began = time.monotonic()
-        run, found = play_drill(self.site, f"{number}-{name}", *self.arguments(name))
-        seconds = round(time.monotonic() - began, 1)
+            return Recoverable(problem, "")
+        run, found = play_drill(self.site, f"{name}-{turn}", *self.arguments(name))
         if not found:
-            return DrillRun(number, name, seconds=seconds, problem=run.problem() or "there is no report")
-        phases, expected = found["measurement"]["phases"], found["plan"]["expected"]
-        return DrillRun(
-            number,
-            name,
-            "",
-            found["plan"]["host"],
-            phases.get("failure", {}).get("gap", 0.0),
-            expected["failure"],
-            phases.get("end", {}).get("gap", 0.0),
-            expected["end"],
-            found["verdict"],
-            seconds,
-            "; ".join(filter(None, ["; ".join(found["reasons"]), self.changed()])),
-        )
+            return Recoverable(run.problem() or "there is no report", "")
+        phases, plan = found["measurement"]["phases"], found["plan"]
+        gaps = [
+            f"gap of the {phase} {phases.get(phase, {}).get('gap', 0.0):.1f} s, expected {plan['expected'][phase]} s"
+            for phase in ("failure", "end")
+        ]
+        return outcome([*found["reasons"], self.changed()], "; ".join([plan["host"], *gaps]), is_recoverable=True)
 
     def changed(self) -> str:
         """What has changed since before the first drill."""
@@ -138,18 +110,17 @@ class DrillCampaign:
             f"{key}: {now[key]} instead of {self.before[key]}" for key in now if now[key] != self.before[key]
         )
 
-    def killed(self, number: int, name: str, *, power: bool = False) -> DrillRun:
+    def killed(self, name: str, *, power: bool) -> str:
         """Kill the controller, so that nothing tells the machine to stop the drill."""
+        self.before = self.before or state(self.site)
         hosts = {"control_plane": "cp3", PARTITION: "cp3", "worker_lost": WORKER}
         host = hosts.get(name) or self.site.cluster.vip_holders(["lb1", "lb2"])[0]
-        what = REBOOTED if power else KILLED
         options = ("-e", f"drill={name}", "-e", f"nodes={host}", *FEW_REQUESTS)
         killed = kill_at(self.site, DRILL, FAILING, *options, *ALLOWED)
-        save_output(f"drill-{number}-{name}-killed", killed)
+        save_output(f"drill-{name}-{'rebooted' if power else 'killed'}", killed)
         began = time.monotonic()
         if not killed.reached:
-            problem = f"the run ended before it was killed: {first_errors(killed.text)}"
-            return DrillRun(number, name, what, host, problem=problem)
+            return Recoverable(f"the run ended before it was killed: {first_errors(killed.text)}", "")
         if power:
             faults.kill(self.site.settings, [host])
             faults.start(self.site.settings, [host])
@@ -157,10 +128,9 @@ class DrillCampaign:
             wait_for(f"the end of the drill on {host}", lambda: self.has_ended(host), RETURN_SECONDS, pause=2)
             wait_for("the state of before", lambda: not self.changed(), RETURN_SECONDS, pause=5)
         except LabError as exc:
-            return DrillRun(number, name, what, host, problem=f"{exc} {self.changed()}")
-        seconds = round(time.monotonic() - began, 1)
-        run = self.site.play("playbooks/verify.yml")
-        return DrillRun(number, name, what, host, verdict="ended by itself", seconds=seconds, problem=run.problem())
+            return f"{exc} {self.changed()}"
+        note = f"{host} was healthy after {time.monotonic() - began:.0f} s"
+        return outcome([self.site.play("playbooks/verify.yml").problem()], note, is_recoverable=True)
 
     def has_ended(self, host: str) -> bool:
         try:
@@ -172,3 +142,7 @@ class DrillCampaign:
             )
         except LabError:  # still booting
             return False
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    return numbered_steps.run(site, DrillCampaign(site).groups(), only)

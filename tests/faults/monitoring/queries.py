@@ -12,25 +12,28 @@ from functools import partial
 from lab import conda
 from lab.releases import RELEASES
 from tests.e2e.support import Site
-from tests.faults.monitoring.alerts import AlertCampaign, AlertRow
+from tests.faults.monitoring.alerts import AlertCampaign
+from tests.faults.support import numbered_steps
+from tests.faults.support.numbered_steps import NumberedStep
 
 # Alertmanager reports its peer count only if it has a peer.
 MACHINES = ("lb1", "lb2", "cp1", "w1")
-CPUS = 0.0
 # A single control plane has no peer to copy backups to, and the metric exists only for copies.
 DESTINATION = {"name": "nas", "type": "directory", "path": "/srv/nas", "mounted": False}
 # Preview releases are excluded, and so are the prebuilt ones, which are only starting points for upgrades.
 VERSIONS = tuple(version for version in RELEASES if "-" not in version and version not in conda.KUBERNETES)
+SETUP = (
+    "2 load balancers that are also the monitors, 1 control plane and 1 worker. Every panel must have data, and every "
+    "series of the rules must have samples, except those that only a fault creates."
+)
 
 
-def rows(site: Site, only: Collection[int] = ()) -> Iterator[AlertRow]:
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     campaign = AlertCampaign(Site(replace(site.settings, monitored=True), MACHINES, site.work))
     campaign.site.variables["etcd_backup_destinations"] = [DESTINATION]
-    for number, version in enumerate(VERSIONS, 1):
-        if not only or number in only:
-            yield campaign.timed(version, partial(ask, campaign, version), number)
+    steps = [(f"the queries on {version}", partial(ask, campaign, version)) for version in VERSIONS]
+    return numbered_steps.run(campaign.site, {1: steps}, only)
 
 
-def ask(campaign: AlertCampaign, version: str) -> AlertRow:
-    problem = campaign.install(version)
-    return AlertRow("", problem=problem) if problem else campaign.queries()
+def ask(campaign: AlertCampaign, version: str) -> str:
+    return campaign.attempt(lambda: campaign.install(version) or campaign.queries())

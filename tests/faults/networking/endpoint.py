@@ -5,7 +5,7 @@
 
 With --keep, it can resume at any step:
 
-    python3 -m tests.faults endpoint --keep --points 1-3
+    python3 -m tests.faults addresses --keep --points 1-3
 """
 
 from __future__ import annotations
@@ -24,7 +24,6 @@ from tests.e2e.upgrading import GENTLY
 from tests.faults.operations import operations
 from tests.faults.operations.operations_inputs import set_variables
 from tests.faults.operations.operations_reboot import GAP_SECONDS, RATE, on_each
-from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
 from tests.faults.support.killing import Point, kill_at
@@ -36,6 +35,7 @@ CHANGE, RETIRE = "playbooks/change_endpoint.yml", ("-e", "endpoint_retire=true")
 OLD, NEW, NAME, NEW_WORKER = (100, 6443), (101, 8443), "api.lab.invalid", "w3"
 HALFWAY = Point("the second kubelet restarts", r"TASK \[Kubelets \| Restart the kubelet\]", 1, nth=2)
 PROCESSES = "pgrep -x 'kube-apiserver|etcd|coredns' || true"
+SETUP = f"Steps 1 to 10 have seven machines, and clients send {RATE:g} requests a second."
 
 
 def address(site: Site, endpoint: tuple[int, int]) -> tuple[str, int]:
@@ -215,9 +215,3 @@ def groups(site: Site) -> dict[int, Steps]:
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     site.minutes = operations.MINUTES
     return numbered_steps.run(site, groups(site), only)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = f"Steps 1 to 10 have seven machines, and clients send {RATE:g} requests a second."
-    return numbered_steps.section("Changing the API endpoint", setup, data)

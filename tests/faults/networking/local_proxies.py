@@ -29,13 +29,11 @@ from tests.faults.addons.addons_apps import api_object, request
 from tests.faults.networking import local_proxies_gaps, local_proxies_network, local_proxies_operations
 from tests.faults.networking.proxy_lab import PROXY, ProxyLab, changed_hosts, eventually, programs, require
 from tests.faults.operations.operations import SAMPLE_LESS_OFTEN
-from tests.faults.reports import report_rows
-from tests.faults.support import logged_campaign
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Passed
 from tests.lanes import KUBE_VERSION
 
-NAME, STEPS = "local-proxies", range(1, 19)
+NAME = "local-proxies"
 # These steps alone need no Traefik, which takes long to compile.
 ONLY_FAULTS = {1, 3}
 MACHINES = ("cp1", "cp2", "cp3", "w1", "w2")
@@ -44,6 +42,10 @@ ABSENT, HOST = "w2", f"{workload.NAME}.{addons.DOMAIN}"
 REMOVE_PACKAGES = "dpkg --purge keepalived >/dev/null"
 HAS_KEEPALIVED = "command -v keepalived || true"
 REPORTED = re.compile(rf"\b{ABSENT}\b.{{0,300}}\bprox.{{0,300}}quorum\.kubeadm\.site")
+SETUP = (
+    "Three control planes and two workers in two routed subnets that drop VRRP. "
+    f"Clients send {RATE:g} requests a second through the proxy of {local_proxies_gaps.CLIENT}."
+)
 
 
 def prepare(lab: ProxyLab, names: Sequence[str]) -> None:
@@ -168,12 +170,3 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     lab = ProxyLab(Site(replace(site.settings, routed=True, monitored=True), MACHINES, site.work), NAME)
     # The faults are healed even if a gap was too long.
     return lab.rows(groups(lab, with_ingress=set(only) != ONLY_FAULTS), only, continues_after=(3,))
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = (
-        "Three control planes and two workers in two routed subnets that drop VRRP. "
-        f"Clients send {RATE:g} requests a second through the proxy of {local_proxies_gaps.CLIENT}."
-    )
-    return logged_campaign.section("Local proxies without a VIP", setup, STEPS, data)

@@ -5,9 +5,10 @@
 
 With --keep, it can resume at any step:
 
-    python3 -m tests.faults local-proxies-move --keep --points 1-3
+    python3 -m tests.faults addresses --keep --points 201-203
 
 .build/logs/local-proxies-move.log has the progress, and local-proxies-move-NN.log the output of each step's playbooks.
+These logs count the steps from 1.
 """
 
 from __future__ import annotations
@@ -34,14 +35,12 @@ from tests.faults.operations import operations_outage
 from tests.faults.operations.operations import SAMPLE_LESS_OFTEN
 from tests.faults.operations.operations_inputs import set_variables
 from tests.faults.operations.operations_outage import BALANCERS, GUARD, NOT_READY_SECONDS
-from tests.faults.reports import report_rows
-from tests.faults.support import logged_campaign
 from tests.faults.support.cases import containers
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Failed, Passed, problem_of
 from tests.lanes import KUBE_VERSION
 
-NAME, STEPS = "local-proxies-move", range(1, 7)
+NAME = "local-proxies-move"
 MACHINES = (*BALANCERS, "cp1", "w1", "w2")
 OUTAGE_SECONDS, REPLICAS = 300, 2
 GUARD_ACCOUNT = f"system:serviceaccount:kube-system:{GUARD}"
@@ -53,6 +52,7 @@ PERMISSIONS = {
     "get secrets -n kube-system": "no",
     "create pods -n default": "no",
 }
+SETUP = "Two load balancers, one control plane and two workers."
 
 
 def guard_state(lab: ProxyLab) -> set[str]:
@@ -224,9 +224,3 @@ def groups(lab: ProxyLab) -> dict[int, Steps]:
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     lab = ProxyLab(site, NAME)
     return lab.rows(groups(lab), only)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = "Two load balancers, one control plane and two workers."
-    return logged_campaign.section("From a VIP to local proxies and back", setup, STEPS, data)

@@ -9,8 +9,7 @@ import gzip
 import json
 import platform
 import time
-from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
-from dataclasses import replace
+from collections.abc import Callable, Collection, Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
@@ -23,11 +22,10 @@ from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, watched
 from tests.e2e.workload import NAME, PORT, Workload
 from tests.faults.support.cases import save_output, slug
-from tests.faults.support.steps import StepAction, StepResult, run_steps
+from tests.faults.support.steps import StepAction, outcome
 
-Steps = Sequence[tuple[str, StepAction]]
 TITLES = {FLANNEL: "flannel", CILIUM: "Cilium"}
-FAMILIES = {"": "IPv4", IPV6: "IPv6", DUAL: "both"}
+FAMILIES = {"": "IPv4", IPV6: "IPv6", DUAL: "dual-stack"}
 VERSIONS = {"": [4], IPV6: [6], DUAL: [4, 6]}
 # Time allowed for every node to get routes to newly started pods.
 REACHED_SECONDS = 90.0
@@ -85,7 +83,7 @@ def missing_families(found: Collection[str], family: str) -> str:
 
 
 class NetworkCluster:
-    # The table's name, or "" if it is named after its pod network and IP families.
+    # The cluster's name, or "" if it is named after its pod network and IP families.
     name = ""
     machines: tuple[str, ...] = ("lb1", "cp1", "cp2", "cp3", "w1")
 
@@ -124,11 +122,12 @@ class NetworkCluster:
         self.gap, self.suffered = seen.api["longest_gap"], "; ".join(seen.problems)
         return problem
 
-    def run(self, steps: Steps) -> Iterator[tuple[StepResult, float | None]]:
-        """Run each step and record its gap. A step that only disrupted clients fails, but later steps still run."""
-        for step in run_steps(steps):
-            yield replace(step, problem="; ".join(filter(None, [step.problem, self.suffered]))), self.gap
-            self.gap, self.suffered = None, ""
+    def step(self, action: StepAction) -> str:
+        """Run a step and note its gap. A step that only disrupted clients fails, but later steps still run."""
+        self.gap, self.suffered = None, ""
+        problem = action()
+        note = "" if self.gap is None else f"gap {self.gap} s"
+        return outcome([problem, self.suffered], note, is_recoverable=not problem)
 
     def serve(self, image: str) -> str:
         """Start the workload with a Service for all of the cluster's IP families. Returns any connectivity failures."""

@@ -16,10 +16,11 @@ from lab import nodes
 from lab.errors import LabError
 from lab.releases import release
 from tests.faults.monitoring import drills
-from tests.faults.networking.network_cluster import NetworkCluster, Steps
+from tests.faults.networking.network_cluster import NetworkCluster
 from tests.faults.recovery.restore import CLUSTER, PLANES, RESTORE
 from tests.faults.security import renewal
 from tests.faults.security.rotate_key import ROTATE
+from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import problem_of
 from tests.lanes import KUBE_VERSION
 

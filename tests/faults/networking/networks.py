@@ -11,7 +11,8 @@ from __future__ import annotations
 
 import json
 from collections.abc import Collection, Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
+from functools import cache, partial
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.running import is_inside, own_address
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import CILIUM, FLANNEL
@@ -21,11 +22,13 @@ from lab.releases import release
 from lab.settings import DUAL, IPV6
 from tests.e2e.support import Site
 from tests.faults.install.reset import CONFIRM, RESET, ResetCampaign
-from tests.faults.networking.network_cluster import NetworkCluster, Steps, kernel_config, missing_features
+from tests.faults.networking.network_cluster import NetworkCluster, kernel_config, missing_features
 from tests.faults.networking.network_proxies import LocalProxies, LocalProxiesWithExternalEtcd
 from tests.faults.networking.network_recovery import Recovery
 from tests.faults.nodes.losses import ADD, REPLACE, LossCampaign
-from tests.faults.support.steps import problem_of
+from tests.faults.support import numbered_steps
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import Passed, StepAction, problem_of
 from tests.faults.upgrade.upgrades import IMAGE, UPGRADE
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
@@ -40,24 +43,11 @@ MIGRATE, UPGRADE_NETWORK = "playbooks/migrate_cni.yml", "playbooks/upgrade_cni.y
 CILIUM_BEFORE = "1.19.7"
 NEWEST_IMAGE = release(KUBE_VERSION).test_image
 HUBBLE = ("hubble", "observe", "--server", "unix:///var/run/cilium/hubble.sock", "--last", "1")
-
-
-@dataclass(frozen=True)
-class NetworkStep:
-    """One step.
-
-    number: the cluster's number.
-    gap: seconds without a response from the API.
-    lacks: the features that the lab's kernel does not support.
-    """
-
-    number: int
-    cluster: str
-    name: str
-    seconds: float
-    problem: str
-    gap: float | None = None
-    lacks: list[str] = field(default_factory=list)
+SETUP = (
+    "Each group of ten steps has its own cluster, most with 1 load balancer, 3 control planes and 1 worker. The "
+    "prober sends three requests a second. After every step, each node calls a workload at all addresses of its "
+    "Service and its pods. Cilium's Envoy is not built in the lab, so `kube_cni_cilium_l7` is not tested."
+)
 
 
 class WholeLife(NetworkCluster):
@@ -202,11 +192,11 @@ class NextRelease(NetworkCluster):
         return problem_of(self.play("again", UPGRADE_NETWORK), unchanged=True)
 
 
-# The clusters that share one table, followed by those that get their own.
 LIVES = tuple((provider, family) for provider in (FLANNEL, CILIUM) for family in ("", IPV6, DUAL))
 CHANGES = (Migration, NextRelease)
 PROXIED = ((FLANNEL, "", LocalProxiesWithExternalEtcd), (FLANNEL, IPV6, LocalProxies), (CILIUM, "", LocalProxies))
-COURSES: tuple[tuple[str, str, type[WholeLife | Migration | NextRelease | Recovery | LocalProxies]], ...] = (
+Course = WholeLife | Migration | NextRelease | Recovery | LocalProxies
+COURSES: tuple[tuple[str, str, type[Course]], ...] = (
     *((provider, family, WholeLife) for provider, family in LIVES),
     *((CILIUM, "", change) for change in CHANGES),
     (CILIUM, IPV6, Recovery),
@@ -214,27 +204,31 @@ COURSES: tuple[tuple[str, str, type[WholeLife | Migration | NextRelease | Recove
 )
 
 
-class NetworkCampaign:
-    """The pod network campaign. `only` selects clusters by number; empty means all."""
+def steps_of(cluster: Course) -> Steps:
+    """The first step creates the machines. Whichever step runs first builds the software."""
+    site, prepare = cluster.site, cache(cluster.prepare)
+    (first_name, install), *others = cluster.steps()
 
-    def __init__(self, site: Site, only: Collection[int] = ()) -> None:
-        self.site = site
-        self.only = only
+    def create() -> str:
+        site.cluster.recreate()
+        if isinstance(cluster, CHANGES):
+            # All nodes compile Cilium's BPF programs at once, and there is no second API server to fail over to.
+            favour(site.settings, site.admin)
+        lacks = ", ".join(missing_features(kernel_config()))
+        return cluster.step(install) or Passed(f"untested, because the kernel lacks it: {lacks}" if lacks else "")
 
-    def rows(self) -> Iterator[NetworkStep]:
-        lacks = missing_features(kernel_config())
-        for number, (provider, family, course) in enumerate(COURSES, 1):
-            if self.only and number not in self.only:
-                continue
-            cpus = 0.0 if course in CHANGES else self.site.settings.cpus
-            site = Site(replace(self.site.settings, family=family, cpus=cpus), course.machines, self.site.work)
-            site.admin = "cp1"
-            cluster = course(site, provider)
-            # Build the binaries before timing starts.
-            cluster.prepare()
-            site.cluster.recreate()
-            if course in CHANGES:
-                # All nodes compile Cilium's BPF programs at once, and there is no second API server to fail over to.
-                favour(site.settings, site.admin)
-            for step, gap in cluster.run(cluster.steps()):
-                yield NetworkStep(number, cluster.title, step.name, step.seconds, step.problem, gap, lacks)
+    def run(action: StepAction) -> str:
+        prepare()
+        return action()
+
+    actions: Steps = [(first_name, create), *((name, partial(cluster.step, action)) for name, action in others)]
+    return [(f"{cluster.title}: {name}", partial(run, action)) for name, action in actions]
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    """A failure ends only the steps of its own cluster."""
+    for position, (provider, family, course) in enumerate(COURSES):
+        cpus = 0.0 if course in CHANGES else site.settings.cpus
+        own = Site(replace(site.settings, family=family, cpus=cpus), course.machines, site.work)
+        own.admin = "cp1"
+        yield from numbered_steps.run(own, {10 * position + 1: steps_of(course(own, provider))}, only)

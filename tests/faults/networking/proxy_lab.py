@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lab that the campaigns `local-proxies` and `local-proxies-move` share, and what they observe on its nodes."""
+"""The lab that local_proxies.py and local_proxies_move.py share, and what they observe on its nodes."""
 
 from __future__ import annotations
 

@@ -10,26 +10,25 @@ command.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills import probe_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_report import longest_gap
 from lab import faults, inventory, nodes
+from lab.releases import release
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, RATE, members, state, watched
 from tests.e2e.workload import Workload
-from tests.faults.support.cases import UNSEEN_SECONDS, FaultCase, provide_machines, save_output, slug
-from tests.faults.support.steps import problem_of, refused
-from tests.faults.upgrade.upgrades import IMAGE
-from tests.lanes import KUBE_VERSION_BEFORE
+from tests.faults.support.cases import UNSEEN_SECONDS, save_output, slug
+from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.steps import StepAction, outcome, problem_of, refused
 
 BALANCERS = ("lb1", "lb2")
 MACHINES = (*BALANCERS, "cp1", "cp2", "cp3", "w1", "w2")
-EXTERNAL = ("lb1", "cp1", "cp2", "cp3", "etcd1", "etcd2", "etcd3", "w1")
-# Seven machines including the two extra control planes. Two CPUs cannot handle nine while the prober runs.
-SMALL, ADDED_CONTROL_PLANES = ("lb1", "cp1", "cp2", "cp3", "w1"), ("cp4", "cp5")
+# Two CPUs cannot handle more than seven machines while the prober runs.
+ADDED_CONTROL_PLANES = ("cp4", "cp5")
 # Every write goes to all members, and the prober must not overload the two CPUs.
 RATE_OF_FIVE = 5.0
 CPUS = 1.0
@@ -39,14 +38,6 @@ LOSS_SECONDS, WORK_SECONDS = 4.0, 1.0
 # The command's effects can appear up to this many seconds later. Deleting machines slows down every disk, so it waits
 # until then.
 AFTER_SECONDS = 5.0
-
-
-@dataclass
-class LossCase(FaultCase):
-    """One case. `loss` is the longest API gap in seconds before the command starts, and `gap` the longest after."""
-
-    loss: float = 0.0
-    number: int = 0
 
 
 def gap_within(probes: Sequence[Mapping[str, Any]], begin: float, end: float) -> float:
@@ -60,25 +51,22 @@ def gap_within(probes: Sequence[Mapping[str, Any]], begin: float, end: float) ->
 
 
 class LossCampaign:
-    def __init__(self, site: Site, only: Collection[int] = (), *, reuse: bool = False) -> None:
+    def __init__(self, site: Site) -> None:
         self.site = site
-        self.only = only
-        self.reuse = reuse
         self.settings = site.settings
+        # Its client runs on a worker that is never removed.
+        self.workload = Workload(site, node="w1")
         self.ended = 0.0
 
-    def build(self, machines: Sequence[str] = MACHINES) -> Workload:
-        """Install a cluster with a workload, whose client runs on a worker that is never removed."""
-        self.site.cluster.names = list(machines)
-        provide_machines(self.site, reuse=self.reuse)
-        self.site.version = KUBE_VERSION_BEFORE
+    def install(self) -> str:
+        self.site.cluster.recreate()
         run = self.site.play("site.yml")
         save_output("losses-site", run)
-        if run.status:
-            raise RuntimeError(f"site failed: {run.problem()}")
-        workload = Workload(self.site, node="w1")
-        workload.start(IMAGE)
-        return workload
+        return problem_of(run)
+
+    def serve(self) -> str:
+        self.workload.start(release(self.site.version).test_image)
+        return ""
 
     def blank(self, *names: str) -> None:
         """Create fresh machines and add them to the inventory."""
@@ -127,14 +115,14 @@ class LossCampaign:
         return problem_of(run) or self.unfinished()
 
     def case(
-        self, workload: Workload, name: str, work: Callable[[], str], loss: Callable[[], object] | None = None,
+        self, name: str, work: Callable[[], str], loss: Callable[[], object] | None = None,
         limits: tuple[float, float] = (LOSS_SECONDS, WORK_SECONDS), *, served: bool = True, rate: float = RATE,
-    ) -> LossCase:  # fmt: skip
+    ) -> str:  # fmt: skip
         """Lose a machine, then repair the cluster.
 
         `limits` caps the gaps; with `served`, no workload request may fail.
         """
-        with watched(self.site, workload, slug(name), rate) as seen:
+        with watched(self.site, self.workload, slug(name), rate) as seen:
             if loss:
                 loss()
             began = time.monotonic()
@@ -146,10 +134,11 @@ class LossCampaign:
         problems = [problem, *(seen.lost if served else seen.ledger)]
         problems += [f"the gap of the loss is {cut} s"] if cut > limits[0] else []
         problems += [f"the gap during the work is {gap} s"] if gap > limits[1] else []
-        return LossCase(
-            name, "; ".join(filter(None, problems)), round(self.ended - began, 1), gap, seen.api["failed_share"],
-            seen.api["ledger"]["acknowledged"], seen.shop["asked"], len(seen.shop["failed"]), loss=cut,
-        )  # fmt: skip
+        note = f"gap of the loss {cut} s; " if loss else ""
+        note += f"the command took {self.ended - began:.0f} s, with a gap of {gap} s"
+        note += f"; {seen.api['ledger']['acknowledged']} writes acknowledged"
+        note += f"; {len(seen.shop['failed'])} of {seen.shop['asked']} workload requests failed"
+        return outcome(problems, note, is_recoverable=not problem)
 
     def cut_off(self, *lost: str, blank: Sequence[str]) -> Callable[[], None]:
         """Power off the machines and create fresh ones with the same names."""
@@ -161,11 +150,9 @@ class LossCampaign:
 
         return lose
 
-    def replace(
-        self, workload: Workload, kind: str, lost: str, replacement: str = "", *, served: bool = True
-    ) -> LossCase:
+    def replace(self, lost: str, replacement: str = "", *, served: bool = True) -> str:
         """Lose a machine and replace it with a fresh one, under the same name or a new one."""
-        name = f"{kind} {lost} is lost, replaced by " + (replacement or "a fresh machine of its name")
+        name = f"replace {lost}"
         arguments = ["-e", f"nodes={lost}", *(["-e", f"replacement={replacement}"] if replacement else [])]
 
         def work() -> str:
@@ -174,36 +161,43 @@ class LossCampaign:
                 self.gone(lost)
             return self.settled(run)
 
-        return self.case(workload, name, work, self.cut_off(lost, blank=[replacement or lost]), served=served)
+        return self.case(name, work, self.cut_off(lost, blank=[replacement or lost]), served=served)
 
-    def stacked(self) -> Iterator[LossCase]:
-        """Lose each kind of machine. The campaign stops at the first case that leaves the cluster incomplete."""
-        workload = self.build()
+    def replace_first(self) -> str:
         self.site.admin = "cp3"
-        cases: tuple[Callable[[], LossCase], ...] = (
-            lambda: self.replace(workload, "the first control plane", "cp1"),
-            lambda: self.replace(workload, "the control plane", "cp2", "cp4"),
-            lambda: self.replace(
-                workload, "the load balancer with the VIP,", self.site.cluster.vip_holders(BALANCERS)[0]
+        return self.replace("cp1")
+
+    def stacked_steps(self) -> Steps:
+        return (
+            ("the first control plane is lost, and replaced under its name", self.replace_first),
+            ("another is lost, and replaced under a new name", partial(self.replace, "cp2", "cp4")),
+            (
+                "the load balancer with the VIP is lost and replaced",
+                lambda: self.replace(self.site.cluster.vip_holders(BALANCERS)[0]),
             ),
             # Requests to a pod that died with its machine fail until Kubernetes takes it out of the Service.
-            lambda: self.replace(workload, "the worker", "w2", served=False),
+            ("a worker is lost and replaced", partial(self.replace, "w2", served=False)),
         )
-        for number, case in enumerate(cases, 1):
-            if self.only and number not in self.only:
-                continue
-            yield replace(case(), number=number)
-            if self.unfinished():
-                return
 
-    def resized(self) -> Iterator[LossCase]:
-        """Add control planes, then remove them."""
-        workload = self.build(SMALL)
-        # Create the machines before measuring, because doing so slows down every disk.
+    def prepare_growth(self) -> str:
+        """Create the machines before measuring, because doing so slows down every disk."""
         self.blank(*ADDED_CONTROL_PLANES)
-        yield self.case(workload, "two control planes are added: 3 -> 5", self.grow, rate=RATE_OF_FIVE)
-        yield self.case(workload, "one of five is to leave: refused, nothing changes", self.refuse, rate=RATE_OF_FIVE)
-        yield self.case(workload, "two of five leave: 5 -> 3", self.shrink, rate=RATE_OF_FIVE)
+        return self.serve()
+
+    def resizing_steps(self) -> Steps:
+        def measured(work: StepAction) -> StepAction:
+            return partial(self.case, work.__name__, work, rate=RATE_OF_FIVE)
+
+        return (
+            ("a workload and two fresh machines start", self.prepare_growth),
+            ("`add_nodes`: 3 control planes become 5", measured(self.grow)),
+            ("`remove_node` of one of five is refused", measured(self.refuse)),
+            ("`remove_node`: 5 control planes become 3", measured(self.shrink)),
+        )
+
+    def join(self, name: str) -> str:
+        self.blank(name)
+        return self.settled(self.play(f"add-{name}", ADD, "-e", f"nodes={name}"))
 
     def grow(self) -> str:
         # Add one machine at a time, because both write their images to the disk that all etcd members share.
@@ -217,9 +211,3 @@ class LossCampaign:
         run = self.work("shrink", REMOVE, "-e", f"nodes={','.join(ADDED_CONTROL_PLANES)}")
         self.gone(*ADDED_CONTROL_PLANES)
         return self.settled(run)
-
-    def external(self) -> Iterator[LossCase]:
-        """Lose machines of an external etcd."""
-        workload = self.build(EXTERNAL)
-        yield self.replace(workload, "the etcd machine", "etcd2")
-        yield self.replace(workload, "the etcd machine", "etcd3", "etcd4")

@@ -5,7 +5,7 @@
 
 With --keep, it can resume at any step:
 
-    python3 -m tests.faults move --keep --points 1-4
+    python3 -m tests.faults addresses --keep --points 101-104
 """
 
 from __future__ import annotations
@@ -26,7 +26,6 @@ from tests.e2e.support import Run, Site
 from tests.faults.operations import operations_drift
 from tests.faults.operations.operations import MINUTES, blank
 from tests.faults.operations.operations_reboot import RATE, cordoned, on_each
-from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
 from tests.faults.support.killing import Point, kill_at
@@ -46,6 +45,7 @@ MEMBERS = (
     "curl -sS -m 10 --cacert {pki}/ca.crt --cert {pki}/healthcheck-client.crt --key {pki}/healthcheck-client.key "
     "-d '{{}}' https://127.0.0.1:2379/v3/cluster/member/list"
 ).format(pki="/etc/kubernetes/pki/etcd")
+SETUP = "Steps 101 to 105 have seven machines. The others have one control plane, so the API is down while it moves."
 
 
 def play(site: Site, playbook: str, *arguments: str) -> Run:
@@ -211,9 +211,3 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     """`only` selects steps by number (empty means all)."""
     site.minutes = MINUTES
     return numbered_steps.run(site, groups(site), only)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = "Steps 1 to 5 have seven machines. The others have one control plane, so the API is down while it moves."
-    return numbered_steps.section("Nodes that change their address", setup, data)

@@ -5,18 +5,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 from lab import faults
 from lab.errors import LabError
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import members
 from tests.faults.support.cases import save_output
-from tests.faults.support.steps import StepResult, problem_of, refused, run_steps
+from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.steps import (
+    problem_of,
+    refused,
+)
 
 MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
-CPUS = 1.0
 ISOLATED = "cp1"
 OTHERS = tuple(name for name in MACHINES if name != ISOLATED)
 # HAProxy and the etcd election need less than this. The controller managers' Leases expire after 15 s.
@@ -41,13 +42,9 @@ class PartitionCampaign:
         nodes = dict(line.split("=") for line in self.site.kubectl("get", "nodes", "-o", path).split())
         return {**{f"member {name}": member for name, member in members(self.site).items()}, **nodes}
 
-    def begin(self) -> str:
-        problem = problem_of(self.play("site", "site.yml"))
-        self.before = {} if problem else self.known()
-        return problem
-
     def cut(self) -> str:
         """Isolate the control plane. The others must accept writes through the VIP."""
+        self.before = self.known()
         faults.partition(self.site.settings, [ISOLATED], OTHERS)
         wait_for("a write through the VIP", self.written, SERVES_SECONDS, pause=0.5)
         return ""
@@ -82,18 +79,15 @@ class PartitionCampaign:
         lost = "" if WRITTEN.partition("=")[2] in found else f"the write of the other side is missing: {found}"
         return problem or lost or self.changed()
 
-    def steps(self) -> Iterator[StepResult]:
-        """Run the steps, stopping at the first failure."""
-        self.site.cluster.recreate()
+    def steps(self) -> Steps:
         remove, site = "playbooks/remove_node.yml", "site.yml"
-        yield from run_steps(
+        return (
+            (f"{ISOLATED} is cut off: the others serve", self.cut),
             (
-                ("`site` from fresh machines", self.begin),
-                (f"{ISOLATED} is cut off: the others serve", self.cut),
-                (f"`remove_node` of the worker through {ISOLATED}: refused",
-                 lambda: self.through_alone("remove", remove, "-e", "nodes=w1")),
-                (f"`site` through {ISOLATED}: refused", lambda: self.through_alone("site", site)),
-                ("`site` as always: nothing changes, nobody is removed", self.from_outside),
-                ("the partition is healed, `site`: nothing changes", self.healed),
-            )
-        )  # fmt: skip
+                f"`remove_node` of the worker through {ISOLATED}: refused",
+                lambda: self.through_alone("remove", remove, "-e", "nodes=w1"),
+            ),
+            (f"`site` through {ISOLATED}: refused", lambda: self.through_alone("site", site)),
+            ("`site` as always: refused, and no machine is removed", self.from_outside),
+            ("the partition is healed, `site`: nothing changes", self.healed),
+        )

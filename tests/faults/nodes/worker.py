@@ -8,23 +8,23 @@ from __future__ import annotations
 import json
 import resource
 import time
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
+from statistics import median
 from typing import Any
 
 from lab import nodes
 from lab.errors import LabError
 from lab.releases import release
-from tests.e2e.support import Run, Site
+from tests.e2e.support import Site
 from tests.e2e.workload import NAME, manifests
 from tests.faults.support.cases import save_output
-from tests.faults.support.steps import problem_of
+from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.steps import Passed, StepAction, problem_of
 from tests.lanes import KUBE_VERSION
 
-MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
-# No limit, as in `make bench`, because no control plane starts here and slows down the others.
-CPUS = 0.0
+# In seconds, for machines without a CPU limit. A miss is reported, and is no failure.
+GOALS = {"removed": 20, "added": 25}
 WORKER = "w2"
 ROUNDS, WIDE_ROUNDS, ADDITIONAL = 5, 2, 500
 # Large enough for a /24 for each worker.
@@ -33,18 +33,6 @@ PODS = ("-e", "kube_pod_cidr=10.64.0.0/14")
 NETWORKS = ("192.0.2", "198.51.100", "203.0.113")
 EACH = 250
 ADD, REMOVE = "playbooks/add_nodes.yml", "playbooks/remove_node.yml"
-
-
-@dataclass(frozen=True)
-class WorkerRun:
-    """One run. `names` counts inventory hosts, `controller` its CPU seconds, and `calls` the remote calls per host."""
-
-    what: str
-    names: int
-    seconds: float
-    controller: float
-    calls: dict[str, int] = field(default_factory=dict)
-    problem: str = ""
 
 
 def more_workers(children: dict[str, Any]) -> None:
@@ -65,12 +53,13 @@ class WorkerCampaign:
     def __init__(self, site: Site) -> None:
         self.site = site
 
-    def build(self) -> None:
+    def build(self) -> str:
         """Install a cluster with the workload."""
         self.site.cluster.recreate()
         if problem := problem_of(self.site.play("site.yml", *PODS)):
-            raise LabError(f"site: {problem}")
+            return problem
         self.deploy()
+        return ""
 
     def deploy(self) -> None:
         """A Deployment of two replicas, and a PodDisruptionBudget of one."""
@@ -93,14 +82,15 @@ class WorkerCampaign:
         path = "jsonpath={.items[*].spec.nodeName}"
         return self.site.kubectl("get", "pods", "-l", f"app={NAME}", "-o", path).split()
 
-    def change(self, what: str, play: Callable[[], Run], names: int, find_problem: Callable[[], str]) -> WorkerRun:
-        """Time one run from start to end."""
+    def change(self, playbook: str, inventory: Path | None, find_problem: StepAction) -> tuple[float, float]:
+        """Returns the run's seconds, and its CPU seconds on the controller."""
         used, began = processor_seconds(), time.monotonic()
-        run = play()
-        seconds, controller = time.monotonic() - began, processor_seconds() - used
-        save_output(f"worker-{what}-{names}", run)
-        problem = problem_of(run) or find_problem()
-        return WorkerRun(what, names, round(seconds, 1), round(controller, 1), run.calls(), problem)
+        run = self.site.play(playbook, "-e", f"nodes={WORKER}", *PODS, inventory=inventory)
+        cost = time.monotonic() - began, processor_seconds() - used
+        save_output(f"worker-{Path(playbook).stem}", run)
+        if problem := problem_of(run) or find_problem():
+            raise LabError(f"{playbook}: {problem}")
+        return cost
 
     def gone(self) -> str:
         """The Node and its Lease must be deleted, and its pods must run elsewhere."""
@@ -115,25 +105,24 @@ class WorkerCampaign:
         zone = node["metadata"]["labels"].get("topology.kubernetes.io/zone")
         return "" if ready == ["True"] and zone else f"Ready: {ready}, zone: {zone}"
 
-    def round(self, names: int, inventory: Path | None) -> Iterator[WorkerRun]:
+    def rounds(self, count: int, *, is_wide: bool = False) -> str:
         """Remove the worker, wipe its machine and add it again."""
-        if problem := self.spread():
-            raise LabError(problem)
+        inventory = self.site.edit(more_workers) if is_wide else None
+        costs: dict[str, list[tuple[float, float]]] = {what: [] for what in GOALS}
+        for _round in range(count):
+            if problem := self.spread():
+                return problem
+            costs["removed"].append(self.change(REMOVE, inventory, self.gone))
+            nodes.recreate(self.site.settings, [WORKER])
+            costs["added"].append(self.change(ADD, inventory, self.joined))
+        notes = []
+        for what, runs in costs.items():
+            seconds, cpu = map(median, zip(*runs, strict=True))
+            notes.append(f"{what} in {seconds:.0f} s (goal {GOALS[what]} s), with {cpu:.0f} s of the controller's CPU")
+        return Passed(f"medians of {count}: {'; '.join(notes)}")
 
-        def play(playbook: str, *arguments: str) -> Callable[[], Run]:
-            return lambda: self.site.play(playbook, *arguments, *PODS, inventory=inventory)
-
-        yield self.change("removed", play(REMOVE, "-e", f"nodes={WORKER}"), names, self.gone)
-        nodes.recreate(self.site.settings, [WORKER])
-        yield self.change("added", play(ADD, "-e", f"nodes={WORKER}"), names, self.joined)
-
-    def rounds(self) -> Iterator[WorkerRun]:
-        self.build()
-        wide = self.site.edit(more_workers)
-        for number in range(ROUNDS + WIDE_ROUNDS):
-            few = number < ROUNDS
-            names, inventory = (len(MACHINES), None) if few else (len(MACHINES) + ADDITIONAL, wide)
-            for change in self.round(names, inventory):
-                yield change
-                if change.problem:
-                    return
+    def steps(self) -> Steps:
+        return (
+            ("a worker with a pod is removed, and a fresh one joins", partial(self.rounds, ROUNDS)),
+            (f"the same with {ADDITIONAL} more inventory hosts", partial(self.rounds, WIDE_ROUNDS, is_wide=True)),
+        )

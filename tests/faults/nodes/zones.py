@@ -19,8 +19,10 @@ from lab.settings import CHECKOUT
 from lab.shell import wait_for
 from tests.e2e.support import Site
 from tests.e2e.workload import Workload
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
-from tests.faults.support.steps import StepResult, problem_of, run_steps
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import problem_of
 
 MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1", "w2", "w3")
 CPUS = 1.0
@@ -39,6 +41,10 @@ import sys, urllib.request
 for _number in range(int(sys.argv[2])):
     print(urllib.request.urlopen(sys.argv[1], timeout=2).read().decode())
 """
+SETUP = (
+    "1 load balancer, and a control plane and a worker in each of three zones. The examples are those of "
+    "`docs/examples`, unchanged."
+)
 
 
 @dataclass(frozen=True)
@@ -72,9 +78,8 @@ class ZoneCampaign:
         # Both run in zones that stay up.
         self.client = Workload(self.site, "cp1", "web")
 
-    def steps(self) -> Iterator[StepResult]:
-        self.site.cluster.recreate()
-        yield from run_steps([
+    def steps(self) -> Steps:
+        return [
             ("`site` from fresh machines in three zones", self.build),
             ("both examples run, spread evenly", self.apply),
             ("a client in each zone is served in its own zone", self.near),
@@ -82,9 +87,10 @@ class ZoneCampaign:
             (f"{LOST} loses its power: a client elsewhere waits {LONGEST_GAP:g} s at most", self.lose),
             ("the web server's pods run in the other zones, the lost member waits", self.replaced),
             ("the zone is back, the member too; after a restart the web server is spread again", self.back),
-        ])  # fmt: skip
+        ]
 
     def build(self) -> str:
+        self.site.cluster.recreate()
         run = self.site.play("site.yml")
         save_output("zones-site", run)
         nodes = json.loads(self.site.kubectl("get", "nodes", "-o", "json"))["items"]
@@ -175,3 +181,7 @@ class ZoneCampaign:
         self.site.kubectl("rollout", "restart", "deployment/web")
         self.site.kubectl("rollout", "status", "deployment/web", "--timeout=180s")
         return self.settled("web", dict.fromkeys(every, 2)) or problem_of(self.site.play("playbooks/verify.yml"))
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    return numbered_steps.run(site, {1: ZoneCampaign(site).steps()}, only)

@@ -29,7 +29,6 @@ from tests.faults.operations import (
     operations_teams,
     operations_vm,
 )
-from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep, Steps
@@ -51,6 +50,7 @@ version = 3
   stats_collect_period = "30s"
 TOML
 """
+SETUP = "3 control planes, 2 workers, 1 or 2 load balancers (not in the VM steps)."
 
 
 def play(site: Site, playbook: str, *arguments: str) -> str:
@@ -125,9 +125,3 @@ def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[Numbered
     if reuse and site.cluster.kubeconfig.exists():
         site.version = numbered_steps.running_version(site)
     return numbered_steps.run(site, groups(site), only)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = "3 control planes, 2 workers, 1 or 2 load balancers (not in the VM steps). The times are not a benchmark."
-    return numbered_steps.section("Reboots, settings, drift and teams", setup, data)

@@ -1,14 +1,17 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Destroy two of three control planes during writes. Every write that the survivor received must be preserved."""
+"""Destroy two of three control planes during writes, recover, and then lose each kind of machine on that cluster.
+
+Every write that the survivor received must be preserved.
+"""
 
 from __future__ import annotations
 
 import json
 import re
 import time
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import partial
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills import probe_files
@@ -18,10 +21,14 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger impor
     read_ledger,
 )
 from lab import faults, nodes
+from tests.e2e.support import Site
 from tests.e2e.upgrading import watched
-from tests.e2e.workload import Workload
-from tests.faults.nodes.losses import LossCampaign, LossCase, gap_within
-from tests.faults.support.cases import containers, slug
+from tests.faults.nodes.losses import LossCampaign, gap_within
+from tests.faults.support import numbered_steps
+from tests.faults.support.cases import containers
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import outcome
+from tests.lanes import KUBE_VERSION_BEFORE
 
 RECOVER = "playbooks/recover_quorum.yml"
 SURVIVOR, DESTROYED = "cp1", ("cp2", "cp3")
@@ -43,6 +50,12 @@ for path in sorted(glob.glob("/var/lib/etcd/member/wal/*.wal")):
         found.setdefault(match.group(1).decode(), set()).add(int(last or 0))
 print(json.dumps({stream: sorted(numbers) for stream, numbers in found.items()}))
 """
+SETUP = (
+    "2 load balancers, 3 control planes and 2 workers, each limited to one core. Four clients read or write ten times "
+    "a second through the VIP, and another calls a Deployment. A minute after a loss, a fresh machine is there and "
+    "one command runs. The survivor's writes are read from the raw bytes of its log, and the workers' containers must "
+    "survive the recovery."
+)
 
 
 def compare_writes(
@@ -69,24 +82,30 @@ class QuorumLossCampaign:
         self.losses = losses
         self.site = losses.site
 
-    def cases(self) -> Iterator[LossCase]:
-        """Lose the quorum, recover it, then replace the other two control planes."""
-        workload = self.losses.build()
-        self.site.admin = SURVIVOR
-        yield self.recovered(workload)
-        for name in DESTROYED:
-            yield self.losses.case(workload, f"{name} is replaced", partial(self.join, name), limits=(4.0, 4.0))
+    def steps(self) -> Steps:
+        losses = self.losses
+        joins = [
+            (f"{name} is replaced", partial(losses.case, f"join {name}", partial(self.join, name), limits=(4.0, 4.0)))
+            for name in DESTROYED
+        ]
+        return [
+            ("`site` installs the cluster, and a workload starts", lambda: losses.install() or losses.serve()),
+            ("two control planes are destroyed, and `recover_quorum` recovers from the third", self.recovered),
+            *joins,
+            ("`site` passes", lambda: self.site.play("site.yml").problem() or losses.serve()),
+            *losses.stacked_steps(),
+        ]
 
     def join(self, name: str) -> str:
         """Replace one control plane. After the last replacement, verify must report a complete cluster."""
         run = self.losses.work(f"join-{name}", "playbooks/replace_node.yml", "-e", f"nodes={name}")
         return self.losses.settled(run) if name == DESTROYED[-1] else ""
 
-    def recovered(self, workload: Workload) -> LossCase:
+    def recovered(self) -> str:
         """Destroy the control planes, read the plan and recover. The gap runs from the command to the first write."""
+        self.site.admin = SURVIVOR
         before = containers(self.site)
-        name = "two of three control planes are destroyed, recovered from the third"
-        with watched(self.site, workload, slug(name)) as seen:
+        with watched(self.site, self.losses.workload, "quorum-lost") as seen:
             time.sleep(10)
             faults.kill(self.site.settings, list(DESTROYED))
             time.sleep(STILL_SECONDS)
@@ -117,10 +136,15 @@ class QuorumLossCampaign:
         wrong += seen.unserved
         wrong += [] if received else ["no write was found in the survivor's log, so nothing was tested"]
         started = probe_files.load(out / probe_files.META)["started"]
-        told = f"{only_there} acknowledged writes were only on what was destroyed; {len(before)} pods of workers ran on"
+        note = (
+            f"gap of the loss {gap_within(probes, started, began)} s; the recovery took {ended - began:.0f} s, with a "
+            f"gap of {gap_within(probes, began, ended)} s; {only_there} of {seen.api['ledger']['acknowledged']} "
+            f"acknowledged writes were only on the destroyed machines; {len(before)} pods were on the workers"
+        )
         self.losses.blank(*DESTROYED)
-        return LossCase(
-            name, "; ".join(filter(None, [problem, *wrong])), round(ended - began, 1),
-            gap_within(probes, began, ended), seen.api["failed_share"], seen.api["ledger"]["acknowledged"],
-            seen.shop["asked"], len(seen.shop["failed"]), told, loss=gap_within(probes, started, began),
-        )  # fmt: skip
+        return outcome([problem, *wrong], note, is_recoverable=not problem)
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    site.version = KUBE_VERSION_BEFORE
+    return numbered_steps.run(site, {1: QuorumLossCampaign(LossCampaign(site)).steps()}, only)

@@ -6,19 +6,17 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 
 from lab import faults, nodes
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import members
 from tests.faults.support.cases import containers, save_output
-from tests.faults.support.steps import StepResult, problem_of, run_steps
+from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.steps import problem_of
 
-STACKED = ("lb1", "cp1", "cp2", "cp3", "w1")
-EXTERNAL = ("lb1", "cp1", "cp2", "etcd1", "etcd2", "etcd3", "w1")
-CPUS = 1.0
 RECOVER, REPLACE, SCALE = (f"playbooks/{name}.yml" for name in ("recover_quorum", "replace_node", "scale_etcd"))
 SNAPSHOT = "/var/backups/etcd/before.db"
 PKI = "/etc/kubernetes/pki/etcd"
@@ -34,8 +32,8 @@ class RecoveryCampaign:
     """The recovery campaign. `written` holds object names, grouped by when they were created."""
 
     site: Site
-    survivor: str = ""
-    lost: tuple[str, ...] = ()
+    survivor: str
+    lost: tuple[str, ...]
     written: dict[str, list[str]] = field(default_factory=dict)
     before: dict[str, list[object]] = field(default_factory=dict)
 
@@ -43,13 +41,6 @@ class RecoveryCampaign:
         run = self.site.play(playbook, *arguments)
         save_output(f"recover-{name}", run)
         return run
-
-    def build(self, machines: Sequence[str], survivor: str, lost: Sequence[str]) -> str:
-        self.site.cluster.names, self.site.admin = list(machines), "cp1"
-        self.survivor, self.lost = survivor, tuple(lost)
-        self.written.clear()
-        self.site.cluster.recreate()
-        return problem_of(self.play(f"site-{survivor}", "site.yml"))
 
     def write(self, when: str) -> None:
         """Create objects whose names reveal which point in time the recovery restored."""
@@ -67,6 +58,7 @@ class RecoveryCampaign:
         self.site.on(self.survivor, *ETCDCTL, "snapshot", "save", SNAPSHOT)
 
     def destroy(self) -> None:
+        self.site.admin = "cp1"
         self.before = containers(self.site)
         faults.kill(self.site.settings, self.lost)
         nodes.remove(self.site.settings, self.lost)
@@ -127,19 +119,18 @@ class RecoveryCampaign:
         """`site` must have nothing to do, and verify must pass."""
         return problem_of(self.play("settled", "site.yml"), unchanged=True)
 
-    def steps(self) -> Iterator[StepResult]:
-        """Stacked etcd from a snapshot; then external etcd from a survivor, and from a snapshot."""
-        yield from run_steps(
-            (
-                ("stacked: `site`", lambda: self.build(STACKED, "cp1", ("cp2", "cp3"))),
-                ("cp2 and cp3 destroyed, back from a snapshot on cp1", lambda: self.from_snapshot("stacked")),
-                ("blank cp2 and cp3 replaced, `verify`", self.rejoin),
-                ("`site` again: nothing changes", self.settled),
-                ("external: `site`", lambda: self.build(EXTERNAL, "etcd1", ("etcd2", "etcd3"))),
-                ("etcd2 and etcd3 destroyed, back from etcd1", lambda: self.from_survivor("external")),
-                ("blank etcd2 and etcd3: `scale_etcd`, `verify`", self.scale),
-                ("destroyed again, back from a snapshot on etcd1", lambda: self.from_snapshot("again")),
-                ("blank etcd2 and etcd3: `scale_etcd`, `verify`", self.scale),
-                ("`site` again: nothing changes", self.settled),
-            )
+    def stacked_steps(self) -> Steps:
+        return (
+            ("cp2 and cp3 are destroyed: `recover_quorum` from a snapshot", partial(self.from_snapshot, "stacked")),
+            ("`replace_node` replaces both", self.rejoin),
+            ("`site` changes nothing", self.settled),
+        )
+
+    def external_steps(self) -> Steps:
+        return (
+            ("etcd2 and etcd3 are destroyed: `recover_quorum` from etcd1", partial(self.from_survivor, "external")),
+            ("`scale_etcd` replaces both", self.scale),
+            ("both are destroyed again: `recover_quorum` from a snapshot", partial(self.from_snapshot, "again")),
+            ("`scale_etcd` replaces both again", self.scale),
+            ("`site` changes nothing", self.settled),
         )

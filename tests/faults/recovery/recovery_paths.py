@@ -7,14 +7,19 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from pathlib import Path
 
 from lab.errors import LabError
 from tests.e2e.support import Run, Site
 from tests.faults.recovery.restore import ARCHIVE
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output, slug
-from tests.faults.support.steps import StepResult, problem_of, refused, run_steps
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import (
+    problem_of,
+    refused,
+)
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 ROTATED = ("lb1", "cp1", "cp2")
@@ -23,6 +28,8 @@ CPUS = 1.0
 BACKUPS, KEYS = "/var/backups/kubernetes", "/etc/kubernetes/encryption"
 BEFORE, AFTER = "before the backup", "after the backup"
 MISSING = "secretbox:key1, which is missing"
+ROTATED_SETUP = "1 load balancer and 2 control planes. A Secret from before the rotation must survive each restore."
+ROLLED_BACK_SETUP = "1 load balancer, 1 control plane, 3 etcd machines and 1 worker."
 
 
 class Runbook:
@@ -138,17 +145,15 @@ class RetiredKeyCampaign(Runbook):
         problem = self.play("rotate_encryption_key").problem() or self.wrong_data()
         return problem or ("key1 is still in use" if "key1" in self.keys() else "")
 
-    def steps(self) -> Iterator[StepResult]:
-        return run_steps(
-            (
-                ("`site`", self.install),
-                ("`backup_etcd`", self.back_up),
-                ("`rotate_encryption_key`", self.rotate),
-                ("without the retired key, `--check` of both restores refuses the snapshot", self.refuse),
-                ("`restore_etcd`, with the retired key on one control plane only", self.restore_etcd),
-                ("`reset`, then `restore_cluster` with a PKI archive from after the rotation", self.rebuild),
-                ("`rotate_encryption_key` retires the key again", self.retire),
-            )
+    def steps(self) -> Steps:
+        return (
+            ("`site`", self.install),
+            ("`backup_etcd`", self.back_up),
+            ("`rotate_encryption_key`", self.rotate),
+            ("without the retired key, `--check` of both restores refuses the snapshot", self.refuse),
+            ("`restore_etcd`, with the retired key on one control plane only", self.restore_etcd),
+            ("`reset`, then `restore_cluster` with a PKI archive from after the rotation", self.rebuild),
+            ("`rotate_encryption_key` retires the key again", self.retire),
         )
 
 
@@ -177,16 +182,22 @@ class RollbackCampaign(Runbook):
         problem = problem_of(self.restore_cluster(self.site.work / "pki.tar.gz"))
         return problem or self.wrong_data() or self.wrong_versions()
 
-    def steps(self) -> Iterator[StepResult]:
+    def steps(self) -> Steps:
         self.site.version = KUBE_VERSION_BEFORE
-        return run_steps(
-            (
-                (f"`site` with Kubernetes {KUBE_VERSION_BEFORE}", self.install),
-                ("`backup_etcd`", self.back_up),
-                (f"`upgrade_etcd` and `upgrade` to {KUBE_VERSION}", self.upgrade),
-                ("`restore_cluster` checks the files while the cluster runs", self.check_files),
-                ("`reset` of all machines", self.reset),
-                ("`restore_cluster --check`", self.check),
-                (f"`restore_cluster` with Kubernetes {KUBE_VERSION_BEFORE}", self.restore),
-            )
+        return (
+            (f"`site` with Kubernetes {KUBE_VERSION_BEFORE}", self.install),
+            ("`backup_etcd`", self.back_up),
+            (f"`upgrade_etcd` and `upgrade` to {KUBE_VERSION}", self.upgrade),
+            ("`restore_cluster` checks the files while the cluster runs", self.check_files),
+            ("`reset` of all machines", self.reset),
+            ("`restore_cluster --check`", self.check),
+            (f"`restore_cluster` with Kubernetes {KUBE_VERSION_BEFORE}", self.restore),
         )
+
+
+def retired_key_rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    return numbered_steps.run(site, {1: RetiredKeyCampaign(site).steps()}, only)
+
+
+def rollback_rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    return numbered_steps.run(site, {1: RollbackCampaign(site).steps()}, only)

@@ -9,10 +9,11 @@ import json
 import re
 import subprocess
 import time
-from collections.abc import Callable, Collection, Iterator
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable, Collection, Iterator, Sequence
+from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
+from statistics import median
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger import read_ledger
@@ -28,9 +29,11 @@ from tests.e2e.support import Run, Site
 from tests.e2e.workload import NAME, Workload
 from tests.faults.recovery import restore_phases
 from tests.faults.recovery.restored_ledger import RestoredLedger, check_restored
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output, save_text, slug
 from tests.faults.support.killing import Point, kill_at
-from tests.faults.support.steps import problem_of
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import Passed, outcome, problem_of
 
 MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1", "w2")
 PLANES = MACHINES[1:4]
@@ -77,6 +80,7 @@ POD_SECURITY = json.dumps(
         }
     }
 )
+PLAYBOOK, SCRIPT = "restore_etcd.yml", "the bare commands"
 POINTS = (
     Point("the snapshot is brought to the members", r"TASK .*copy_snapshot \| Copy the snapshot to the host", 0.5),
     Point("it is restored beside the data", r"TASK .*restore_prepare \| Restore the snapshot", 1.0),
@@ -90,27 +94,42 @@ POINTS = (
         2,
     ),
 )
+SETUP = (
+    "1 load balancer, 3 control planes and 2 workers, with 100 MB in etcd. The prober writes ten times a second "
+    "through the VIP, on new and on persistent connections. Every write that was acknowledged before the snapshot "
+    "must survive, and no later one without those before it. All members must have the same hash, and the workload's "
+    "pods must be the same."
+)
 
 
-@dataclass
-class RestoreResult:
-    """One step. `first` is the seconds from its start to the first write through the VIP, or 0 if not measured."""
+@dataclass(frozen=True)
+class Timing:
+    """The seconds from the start of a restore to the first write through the VIP, in total and by phase."""
 
-    name: str
-    problem: str = ""
-    seconds: float = 0.0
-    first: float = 0.0
-    before: int = 0
-    given_up: int = 0
-    told: str = ""
-    number: int = 0
-    phases: dict[str, float] = field(default_factory=dict)
+    first: float
+    phases: dict[str, float]
+
+
+def comparison(playbook: Sequence[Timing], script: Sequence[Timing]) -> str:
+    """The medians of both methods. docs/reference/figures.yml reads this text."""
+    ours, bare = (median(timing.first for timing in timings) for timings in (playbook, script))
+    text = (
+        f"To the first write the playbook took {ours:.0f} s, {ours / bare:.2f} times as long as {SCRIPT} with "
+        f"{bare:.0f} s. Medians of {len(playbook)} and {len(script)}."
+    )
+    for name, timings in ((PLAYBOOK, playbook), (SCRIPT, script)):
+        seconds = {phase: median(timing.phases.get(phase, 0) for timing in timings) for phase in timings[0].phases}
+        phases = ", ".join(f"{phase} {value:.0f} s" for phase, value in seconds.items())
+        text += f" Median phases of {name}, until the first write: {phases}."
+    return text
 
 
 class RestoreCampaign:
-    def __init__(self, site: Site, only: Collection[int] = ()) -> None:
+    def __init__(self, site: Site) -> None:
         self.site = site
-        self.only = only
+        self.timings: dict[str, list[Timing]] = {PLAYBOOK: [], SCRIPT: []}
+        # The latest restore's seconds, in total and until the first write.
+        self.seconds = self.first = 0.0
 
     def play(self, name: str, *words: str, playbook: str = RESTORE, callback: str = "default") -> Run:
         """Run the playbook with these extra variables."""
@@ -168,7 +187,7 @@ class RestoreCampaign:
             else f"the members have different data: {sorted(hashes)}"
         )
 
-    def watched(self, name: str, act: Callable[[], str], prepare: Callable[[], str] = lambda: "") -> RestoreResult:
+    def watched(self, name: str, act: Callable[[], str], prepare: Callable[[], str] = lambda: "") -> str:
         """Take a snapshot and run the action during continuous writes, then check the ledger of writes."""
         out = self.site.cluster.work / "probes" / slug(name)
         pods = self.containers()
@@ -180,22 +199,17 @@ class RestoreCampaign:
             problem = prepare()
             began = time.monotonic()
             problem = problem or act()
-            seconds = time.monotonic() - began
+            self.seconds = time.monotonic() - began
             time.sleep(WRITES)
             problem = problem or self.same_hash()
         found: RestoredLedger = check_restored(read_ledger(out / LEDGER), load(out / FINAL), taken, began, BUMP)
         problems = [problem, *found.problems]
         problems += ["the workload's pods were replaced"] if not problem and self.containers() != pods else []
-        return RestoreResult(
-            name,
-            "; ".join(filter(None, problems)),
-            round(seconds, 1),
-            round(found.first - began, 1) if found.first else 0.0,
-            found.before,
-            found.given_up,
-        )
+        self.first = round(found.first - began, 1) if found.first else 0.0
+        note = f"first write after {self.first:.0f} s; {found.before} writes kept, {found.given_up} discarded"
+        return outcome(problems, note)
 
-    def by_playbook(self, which: str = "") -> RestoreResult:
+    def by_playbook(self, which: str = "") -> str:
         """Restore with the playbook."""
         words: list[str] = []
         printed: list[str] = []
@@ -209,10 +223,12 @@ class RestoreCampaign:
             printed.append(run.text)
             return run.problem()
 
-        row = self.watched(f"restore_etcd.yml{which}", act, read_plan)
-        return replace(row, phases=restore_phases.of_playbook("".join(printed), row.seconds, row.first))
+        result = self.watched(f"{PLAYBOOK}{which}", act, read_plan)
+        phases = restore_phases.of_playbook("".join(printed), self.seconds, self.first)
+        self.timings[PLAYBOOK].append(Timing(self.first, phases))
+        return result
 
-    def by_script(self, which: str = "") -> RestoreResult:
+    def by_script(self, which: str = "") -> str:
         """Restore with the plain commands in bench/restore.sh."""
         printed: list[str] = []
 
@@ -224,23 +240,26 @@ class RestoreCampaign:
             save_text("restore-script", done.stdout + done.stderr)
             return f"status {done.returncode}: {done.stderr[-300:]}" if done.returncode else ""
 
-        row = self.watched(f"the bare commands, restore.sh{which}", act)
-        return replace(row, phases=restore_phases.of_script("".join(printed), row.first))
+        result = self.watched(f"{SCRIPT}{which}", act)
+        self.timings[SCRIPT].append(Timing(self.first, restore_phases.of_script("".join(printed), self.first)))
+        return result
 
-    def again(self) -> RestoreResult:
+    def compare(self) -> str:
+        if not all(self.timings.values()):
+            return "this run has not timed both methods"
+        return Passed(comparison(self.timings[PLAYBOOK], self.timings[SCRIPT]))
+
+    def again(self) -> str:
         """Running the same command again must not lose newer writes."""
-        began = time.monotonic()
         run = self.play("again", f"snapshot={SNAPSHOT}", "confirm=give-up-nothing-after-revision-0")
         problem = run.problem() or (f"changed {run.changed()}" if run.changed() else "")
         if not problem and "There is nothing to do" not in run.text:
             problem = "the run does not say that there is nothing to do"
-        return RestoreResult(
-            "the same snapshot again, with words of before: nothing changes", problem, time.monotonic() - began
-        )
+        return problem
 
-    def damaged(self) -> RestoreResult:
+    def damaged(self) -> str:
         """A flipped bit and a truncated file must be refused before anything is stopped."""
-        began, problems = time.monotonic(), []
+        problems = []
         bad = "/var/backups/etcd/bad.db"
         for how in (["python3", "-c", FLIP, bad], ["truncate", "-s", "-4096", bad]):
             self.site.on("cp1", "cp", SNAPSHOT, bad)
@@ -249,10 +268,9 @@ class RestoreCampaign:
             if not run.status or run.changed() or "no usable snapshot" not in " ".join(run.text.split()):
                 problems.append(f"{how[0]}: status {run.status}, changed {run.changed()}")
         self.site.on("cp1", "rm", bad)
-        name = "a flipped bit, and a truncated file: refused, nothing changes"
-        return RestoreResult(name, "; ".join(problems), time.monotonic() - began)
+        return outcome(problems)
 
-    def killed(self) -> RestoreResult:
+    def killed(self) -> str:
         """Kill the restore at every point, resuming with the same command each time."""
         told: list[str] = []
 
@@ -264,14 +282,12 @@ class RestoreCampaign:
                     told.append(f"the run ended before this point: {point.name}")
             return self.play("killed", f"snapshot={SNAPSHOT}", words).problem()
 
-        row = self.watched(f"killed {len(POINTS)} times, then finished by the same command", act)
+        result = self.watched("killed", act)
         # A snapshot contains every Secret, so a kill during the copy must not leave it on the controller.
-        left = [str(path) for path in CARRIED.glob("*-snapshot")]
-        row.told = "; ".join([*told, *(f"left on the controller: {path}" for path in left)])
-        row.problem = "; ".join(filter(None, [row.problem, row.told]))
-        return row
+        told += [f"left on the controller: {path}" for path in CARRIED.glob("*-snapshot")]
+        return outcome([result, *told]) if told else result
 
-    def from_nothing(self) -> RestoreResult:
+    def from_nothing(self) -> str:
         """Replace all control planes with fresh machines, keeping only a snapshot and a PKI archive.
 
         Interrupted runs have left two API servers drained in HAProxy, including the one that is restored first.
@@ -284,27 +300,23 @@ class RestoreCampaign:
         if (drained := self.drained()) != ["cp1", "cp3"]:
             raise LabError(f"HAProxy has drained {drained} instead of cp1 and cp3")
         nodes.recreate(self.site.settings, list(PLANES))
-        began = time.monotonic()
         words = f"confirm=lost-{','.join(PLANES)}"
         given = (f"snapshot={work / 'snapshot.db'}", f"pki_archive={work / 'pki.tar.gz'}", words)
         run = self.play("from nothing", *given, playbook=CLUSTER)
-        seconds = time.monotonic() - began
-        problem = problem_of(run, unchanged=False) or self.same_hash()
+        problem = problem_of(run) or self.same_hash()
         if not problem and self.containers() != pods:
             problem = "the workload's pods were replaced"
         if not problem and (after := self.running()) != running:
             problem = f"processes of the workload were restarted: {running} became {after}"
         if not problem and (drained := self.drained()):
             problem = f"still drained in HAProxy: {drained}"
-        name = "all control planes lost, two of them drained: restore_cluster.yml; the workers' pods survive"
-        return RestoreResult(name, problem, round(seconds, 1))
+        return problem
 
     def drained(self) -> list[str]:
         return self.site.on("lb1", "sh", "-c", DRAINED).split()
 
-    def changed_settings(self) -> RestoreResult:
+    def changed_settings(self) -> str:
         """A control plane that joins after the restore must get a flag that is newer than the snapshot."""
-        began = time.monotonic()
         self.site.on("cp1", "sh", "-c", SAVE)
         planes = f"nodes={','.join(PLANES)}"
         problem = self.play("flag", planes, POD_SECURITY, playbook="playbooks/rolling_restart.yml").problem()
@@ -313,8 +325,7 @@ class RestoreCampaign:
         problem = problem or self.play("join", *replaced, playbook="playbooks/replace_node.yml").problem()
         if not problem and ADMISSION_FLAG not in self.site.on("cp3", "cat", API_MANIFEST):
             problem = f"cp3 runs without {ADMISSION_FLAG}"
-        name = "a snapshot from before a new flag: the next control plane joins with the flag"
-        return RestoreResult(name, problem, round(time.monotonic() - began, 1))
+        return problem
 
     def running(self) -> dict[str, list[str]]:
         """The workload's processes on the workers, with their start times.
@@ -328,26 +339,21 @@ class RestoreCampaign:
             raise LabError("the workers run no process of the workload")
         return {name: sorted(text.splitlines()) for name, text in told.items()}
 
-    def steps(self) -> Iterator[RestoreResult]:
-        """Run the steps, stopping at the first failure."""
-        began = time.monotonic()
-        yield (last := RestoreResult("a cluster with 100 MB in etcd", self.build(), time.monotonic() - began, number=1))
-        more = [partial(act, f", {which}") for which in AGAIN for act in (self.by_playbook, self.by_script)]
-        first = (self.by_playbook, self.again, self.damaged, self.by_script)
-        works: tuple[Callable[[], RestoreResult], ...] = (
-            *first,
-            *more,
-            self.killed,
-            self.from_nothing,
-            self.changed_settings,
-        )
-        for number, work in enumerate(works, 2):
-            if last.problem:
-                return
-            if self.only and number not in self.only:
-                continue
-            try:
-                last = replace(work(), number=number)
-            except LabError as exc:
-                last = RestoreResult(f"step {number}", str(exc), number=number)
-            yield last
+    def steps(self) -> Steps:
+        methods = ((PLAYBOOK, self.by_playbook), (SCRIPT, self.by_script))
+        return [
+            ("a cluster with 100 MB in etcd", self.build),
+            (PLAYBOOK, self.by_playbook),
+            ("the same snapshot again, with an outdated confirmation: nothing changes", self.again),
+            ("a flipped bit, and a truncated file: refused, nothing changes", self.damaged),
+            (SCRIPT, self.by_script),
+            *((f"{name}, {which}", partial(restore, f", {which}")) for which in AGAIN for name, restore in methods),
+            (f"killed {len(POINTS)} times, then finished by the same command", self.killed),
+            ("`restore_cluster` onto fresh control planes, two of them drained; the pods survive", self.from_nothing),
+            ("a snapshot from before a new flag: the next control plane joins with the flag", self.changed_settings),
+            ("the playbook compared with the bare commands", self.compare),
+        ]
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    return numbered_steps.run(site, {1: RestoreCampaign(site).steps()}, only)

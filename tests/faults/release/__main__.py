@@ -25,13 +25,20 @@ from tests.faults.__main__ import campaign_lab
 from tests.faults.release.frozen import FrozenCopy
 from tests.faults.release.runner import Runner
 from tests.faults.release.schedule import Schedule, Status, listing, next_job
-from tests.faults.release.selection import JOBS
+from tests.faults.release.selection import JOBS, shard
 from tests.faults.reports import report
 from tests.faults.reports.provenance import Repository
 from tests.faults.runs.anywhere import SEED
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 STILL_DUE = 3
+
+
+def parse_shard(text: str) -> tuple[int, int]:
+    number, count = map(int, text.split("/"))
+    if not 1 <= number <= count:
+        raise ValueError(text)
+    return number, count
 
 
 def parse_arguments(argv: Sequence[str] | None) -> argparse.Namespace:
@@ -42,7 +49,9 @@ def parse_arguments(argv: Sequence[str] | None) -> argparse.Namespace:
         "--minutes", type=float, default=math.inf, help="start only the jobs that are expected to end within this time"
     )
     parser.add_argument("--retry", action="store_true", help="also repeat what has failed on the same code")
-    parser.add_argument("--exact", action="store_true", help="also repeat what passed before a small product change")
+    parser.add_argument(
+        "--shard", type=parse_shard, default=(1, 1), metavar="N/COUNT", help="only the share of one of COUNT machines"
+    )
     args = parser.parse_args(argv)
     if unknown := sorted(set(args.campaigns) - {job.campaign for job in JOBS}):
         parser.error(f"not in the release set: {', '.join(unknown)}. Use --list to see it")
@@ -92,8 +101,8 @@ def exit_status(statuses: Sequence[Status]) -> int:
 
 def main(argv: Sequence[str] | None = None) -> int:
     args, repository = parse_arguments(argv), Repository()
-    jobs = [job for job in JOBS if not args.campaigns or job.campaign in args.campaigns]
-    schedule = Schedule(repository, report.RESULTS, args.retry, args.exact)
+    jobs = [job for job in shard(JOBS, *args.shard) if not args.campaigns or job.campaign in args.campaigns]
+    schedule = Schedule(repository, report.RESULTS, args.retry)
     if args.list:
         print(listing([schedule.status(job) for job in jobs]))
         return 0
@@ -107,7 +116,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     except KeyboardInterrupt:
         say("Interrupted. The same command resumes with the job that was running.")
         return 128 + signal.SIGINT
-    statuses = [Schedule(repository, report.RESULTS, exact=args.exact).status(job) for job in jobs]
+    statuses = [Schedule(repository, report.RESULTS).status(job) for job in jobs]
     print(listing(statuses))
     return exit_status(statuses)
 

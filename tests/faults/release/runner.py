@@ -30,17 +30,12 @@ class Runner:
     publish: Callable[[], object]
 
     def run(self, due: Sequence[Status], minutes: float) -> None:
-        deadline, waiting, kept = time.monotonic() + 60 * minutes, list(due), ""
+        deadline, waiting = time.monotonic() + 60 * minutes, list(due)
         try:
             while status := next_job(waiting, (deadline - time.monotonic()) / 60):
                 waiting.remove(status)
-                job = status.job
-                reuse = bool(kept) and job.shares == kept
-                if not reuse:
-                    self.clean_up()
-                keep = any(other.job.shares == job.campaign for other in waiting)
-                outcome = self.attempt(status, reuse=reuse, keep=keep)
-                kept = job.campaign if keep and outcome == attempts.PASSED else ""
+                self.clean_up()
+                self.attempt(status)
                 self.publish()
         finally:
             self.clean_up()
@@ -53,14 +48,11 @@ class Runner:
             # Each campaign tries again when it creates its machines.
             say(f"The lab was not removed: {error}")
 
-    def attempt(self, status: Status, *, reuse: bool, keep: bool) -> str:
-        """Run one job, and return its outcome."""
+    def attempt(self, status: Status) -> None:
         job, results = status.job, self.copy.path / RESULTS
         seed = status.seed(self.copy.commit) if job.new_seed else self.seed
         arguments = ["-m", "tests.faults", job.campaign, "--seed", str(seed)]
         arguments += ["--points", job.selected] if job.points else []
-        arguments += ["--reuse"] if reuse else []
-        arguments += ["--keep"] if keep else []
         log = self.copy.logs / f"{'-'.join(filter(None, (job.campaign, job.selected)))}.log"
         limit = 2 * status.minutes + SPARE_MINUTES
         say(f"{time.strftime('%H:%M')} {job.title}: about {status.minutes:.0f} min, see {log}")
@@ -80,4 +72,3 @@ class Runner:
             attempts.record(results, job.campaign, attempt)
         self.copy.return_results(job.campaign)
         say(f"{time.strftime('%H:%M')} {job.title}: {attempt.outcome} after {seconds / 60:.0f} min. {attempt.error}")
-        return attempt.outcome

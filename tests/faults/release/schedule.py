@@ -5,15 +5,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from tests.faults.release.selection import Job
+from tests.faults.release.selection import Job, exercised_file
 from tests.faults.reports import attempts
 from tests.faults.reports.attempts import Attempt
-from tests.faults.reports.history import is_current
-from tests.faults.reports.provenance import CODE, Repository
+from tests.faults.reports.provenance import Repository
 
 
 @dataclass(frozen=True)
@@ -41,12 +40,12 @@ class Status:
 
 @dataclass(frozen=True)
 class Schedule:
-    """retry: repeat what failed on the same code. exact: repeat what passed before any change of the product."""
+    """retry: repeat what failed on the same code. exercised: finds a changed file that a job exercises."""
 
     repository: Repository
     results: Path
     retry: bool = False
-    exact: bool = False
+    exercised: Callable[[Job, Sequence[str]], str] = exercised_file
 
     def status(self, job: Job) -> Status:
         covering = [one for one in attempts.load(self.results, job.campaign) if one.covers(job.points)]
@@ -54,26 +53,25 @@ class Schedule:
             return Status(job, "no run on record", is_due=True)
         last = covering[-1]
         text = f"{last.outcome} on {last.commit}"
+        changed = self.repository.changed_files(last.commit)
         if last.outcome != attempts.PASSED:
-            # The fix for a failure may be in the campaign or the lab.
-            is_same_code = self.repository.changed_lines(last.commit, CODE) == 0
-            is_due = last.outcome == attempts.UNFINISHED or self.retry or not is_same_code
+            # The cause of a failure is unknown, so any change may be its fix.
+            is_due = last.outcome == attempts.UNFINISHED or self.retry or changed != []
             return Status(job, f"{text}: {last.error}" if last.error else text, is_due, last=last)
-        lines = self.repository.changed_lines(last.commit)
-        has_passed = lines == 0 if self.exact else is_current(lines)
-        if lines != 0:
-            text += ", whose code is unknown" if lines is None else f"; lines changed since: {lines}"
-        return Status(job, text, not has_passed, has_passed, last)
+        if changed is None:
+            return Status(job, f"{text}, whose code is unknown", is_due=True, last=last)
+        if file := self.exercised(job, changed):
+            return Status(job, f"{text}; changed since: {file}", is_due=True, last=last)
+        return Status(job, text, is_due=False, has_passed=True, last=last)
 
 
 def next_job(waiting: Sequence[Status], minutes: float) -> Status | None:
-    """The first job that fits into the time left, and needs no results of one that is still waiting."""
-    campaigns = {status.job.campaign for status in waiting}
-    return next((one for one in waiting if one.minutes <= minutes and one.job.after not in campaigns), None)
+    """The first job that fits into the time left."""
+    return next((status for status in waiting if status.minutes <= minutes), None)
 
 
 def listing(statuses: Sequence[Status]) -> str:
-    width = max(len(status.job.title) for status in statuses)
+    width = max((len(status.job.title) for status in statuses), default=0)
     lines = [
         f"{'due' if one.is_due else '':3}  {one.job.title:{width}}  {one.minutes:3.0f} min "
         f"{'recorded' if one.recorded_seconds else 'estimate'}  {one.text}"

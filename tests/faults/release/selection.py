@@ -1,89 +1,67 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The release set, and the campaigns that it leaves out. Each campaign must be in one of the two."""
+"""The jobs of the release set, and how they are split across machines."""
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+
+from tests.faults.catalog import CAMPAIGNS
+from tests.faults.release.exercised import exercised_among
+from tests.faults.support.numbered_steps import as_span, span
 
 
 @dataclass(frozen=True)
 class Job:
-    """A campaign, or some of its rows, on one cluster. An interrupted job starts over.
+    """Steps of a campaign that start on a new lab. An interrupted job starts over.
 
-    estimate: in minutes, until a run has recorded its duration. Most are the step times in results/details.md, plus the
-        installation and the waits between the steps.
-    after: a campaign whose results this one reads.
-    shares: a campaign whose cluster this one continues on, if that has just passed.
+    estimate: in minutes, until a run has recorded its duration.
     """
 
     campaign: str
     estimate: int
     points: tuple[int, ...] = ()
-    after: str = ""
-    shares: str = ""
     new_seed: bool = False
 
     @property
     def selected(self) -> str:
         """The argument of --points."""
-        starts = [point for point in self.points if point - 1 not in self.points]
-        ends = [point for point in self.points if point + 1 not in self.points]
-        return ",".join(str(one) if one == end else f"{one}-{end}" for one, end in zip(starts, ends, strict=True))
+        return as_span(self.points)
 
     @property
     def title(self) -> str:
         return f"{self.campaign} --points {self.selected}" if self.points else self.campaign
 
 
-# The campaigns that most changes affect come first, so that their failures show early.
-JOBS = (
-    Job("model", 3),
-    Job("planted-bugs", 8),
-    Job("released", 30),
-    Job("upgrade", 14),
-    Job("upgrades-killed", 30, after="upgrade"),
-    Job("upgrades-stopped", 28, after="upgrade"),
-    Job("quorum-lost", 11),
-    Job("losses", 10, shares="quorum-lost"),
-    Job("resized", 9),
-    Job("secrets", 15),
-    Job("pairs", 15, shares="secrets"),
-    Job("restore", 23),
-    Job("rollback", 10),
-    Job("recover-other", 20),
-    # One round of the drills, and all five of the two that take a worker away.
-    Job("drills", 32, (1, 2, 3, 4, 5, 9, 10, 14, 15, 19, 20, 24, 25)),
-    Job("renewal", 30),
-    Job("debian-13", 25),
-    Job("soak", 70, new_seed=True),
-    # Half of its rounds.
-    Job("soak-proxies", 35, (1, 2, 3, 4, 5, 6), new_seed=True),
-    # The installation, the API gaps and the upgrade.
-    Job("local-proxies", 31, (1, 2, 3, 4)),
-    # An etcd member with another member's certificate.
-    Job("incidents", 9, (17,)),
-    # Cilium with IPv6, and with dual-stack.
-    Job("networks", 23, (5,)),
-    Job("networks", 29, (6,)),
+JOBS = tuple(
+    Job(name, minutes, tuple(span(selected)), campaign.has_new_seeds)
+    for name, campaign in CAMPAIGNS.items()
+    if not campaign.left_out
+    for part in campaign.parts
+    for selected, minutes in part.jobs.items()
 )
-LEFT_OUT = {
-    "The release set or `make test-all` runs the same playbooks, with fewer variants": (
-        "interrupted colocated lifecycle worker partition reset reset-keys rotate-key retired-key losses-external "
-        "etcd-truth snapshot-flips"
-    ),
-    "They take from half an hour to several hours. Run those whose subject has changed": (
-        "anywhere-site anywhere-remove anywhere-replace external-etcd operations rotate_ca diagnosis alerts addons "
-        "adoption adoption-ha adoption-kubespray move deliberate"
-    ),
-    "They test one optional feature or layout. Run those whose subject has changed": (
-        "external-upgrade sources-trixie sources-bookworm sources-broken metrics-server endpoint local-proxies-move "
-        "own_ca adoption-keepalived adoption-external awkward zones ordinary"
-    ),
-    "They test Kubernetes itself. Run them for a new Kubernetes version": "conformance queries previews",
-    "They need VMs, supplied images or a package index": (
-        "vm power-cuts own-kernel supplied untested-addons first-use cloud systems"
-    ),
-    "It needs a package index. Run it before every release": "quick-start",
-}
+
+
+def exercised_file(job: Job, changed: Iterable[str]) -> str:
+    """The first of the changed files that the job exercises, or ""."""
+    return exercised_among(CAMPAIGNS[job.campaign].part_of(job.points[0]), changed)
+
+
+def shard(jobs: Sequence[Job], number: int, count: int) -> list[Job]:
+    """The jobs of one of `count` machines, which are numbered from 1.
+
+    Only the estimates count, so no result changes the split. A campaign stays whole, so that no two machines write the
+    same result file. The longest campaign goes first, each to the machine with the least work.
+    """
+    minutes: Counter[str] = Counter()
+    for job in jobs:
+        minutes[job.campaign] += job.estimate
+    loads, machine_of = [0] * count, {}
+    for campaign, total in minutes.most_common():
+        least_loaded = loads.index(min(loads))
+        loads[least_loaded] += total
+        machine_of[campaign] = least_loaded + 1
+    return [job for job in jobs if machine_of[job.campaign] == number]

@@ -6,51 +6,56 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
+from functools import cache
 from pathlib import Path
 
-from bench.recorded import Section
 from bench.store import save
+from bench.tables import Run
+from tests.faults.catalog import CAMPAIGNS
+from tests.faults.release.exercised import exercised_among
 from tests.faults.reports.provenance import PRODUCT, Repository
+from tests.faults.support.numbered_steps import as_span
 
 FILE = "history.json"
-# A result counts until more lines of the product have changed, so that a small fix does not void a day of campaigns.
-REWRITTEN_LINES = 500
+COMMIT = re.compile(r" Commit (\S+)\.$")
 
 
 @dataclass(frozen=True)
 class History:
-    """How the recorded runs relate to the product at one commit.
-
-    changed_lines: by commit of a run. None if its code is unknown.
-    published_in: for runs that recorded no commit, the commit that added their result.
-    """
+    """current: for each campaign, the steps whose code has not changed since they ran, written as for --points."""
 
     compared_with: str = ""
-    changed_lines: Mapping[str, int | None] = field(default_factory=dict)
-    published_in: Mapping[str, str] = field(default_factory=dict)
+    current: Mapping[str, str] = field(default_factory=dict)
 
 
-def is_current(changed_lines: int | None) -> bool:
-    """Whether a result still counts after so many changes."""
-    return changed_lines is not None and changed_lines <= REWRITTEN_LINES
+def commit_of(data: Run, number: int) -> str:
+    """The commit on which a step ran, or "" if that was not recorded."""
+    origin = data.get("origins", {}).get(str(number))
+    if origin is None:
+        return str(data.get("commit", ""))
+    found = COMMIT.search(origin)
+    return found[1] if found else ""
 
 
 def load(directory: Path) -> History:
-    path = directory / FILE
-    return History(**json.loads(path.read_text(encoding="utf-8"))) if path.exists() else History()
+    return History(**json.loads((directory / FILE).read_text(encoding="utf-8")))
 
 
-def update(directory: Path, sections: Mapping[str, Section], repository: Repository) -> History:
-    """Compare the recorded runs with HEAD, and store the outcome."""
-    known = load(directory).published_in
-    commits = sorted({commit for section in sections.values() for commit in section.commits if commit})
-    older = [section.run for section in sections.values() if not any(section.commits)]
-    history = History(
-        repository.last_commit(PRODUCT),
-        {commit: repository.changed_lines(commit) for commit in commits},
-        {run: known.get(run) or repository.first_commit_with(run) for run in older},
-    )
+def update(directory: Path, results: Mapping[str, Run], repository: Repository) -> History:
+    """Compare the recorded steps with HEAD, and store the outcome."""
+    changed_files = cache(repository.changed_files)
+
+    def is_current(name: str, number: int) -> bool:
+        changed = changed_files(commit_of(results[name], number))
+        return changed is not None and not exercised_among(CAMPAIGNS[name].part_of(number), changed)
+
+    current = {}
+    for name, data in results.items():
+        if steps := {row["number"] for row in data["runs"] if is_current(name, row["number"])}:
+            current[name] = as_span(steps)
+    history = History(repository.last_commit(PRODUCT), current)
     save(directory / FILE, asdict(history))
     return history

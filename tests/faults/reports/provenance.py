@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which code a campaign ran on, and how much the product has changed since."""
+"""Which code a campaign ran on, and which files have changed since."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from lab.shell import output
 
 # Git pathspecs. Results and documentation are in neither, so committing them outdates nothing.
 PRODUCT = ("ansible.cfg", "site.yml", "meta", "playbooks", "plugins", "roles", ":!*.md")
-CODE = (*PRODUCT, "bench", "inventories", "lab", "requirements", "tests", ":!tests/faults/results")
+CODE = (*PRODUCT, "bench", "docs/examples", "inventories", "lab", "requirements", "tests", ":!tests/faults/results")
 DIRTY = "-dirty"
 
 
@@ -40,17 +40,14 @@ class Repository:
         """HEAD, marked if any code differs from it."""
         return self.last_commit() + (DIRTY if self.uncommitted() else "")
 
-    def changed_lines(self, commit: str, paths: Sequence[str] = PRODUCT) -> int | None:
-        """The lines added and removed between a commit and HEAD. None if the commit is dirty or not in this clone."""
-        if commit.endswith(DIRTY):
+    def changed_files(self, commit: str) -> list[str] | None:
+        """The files with code that differ between a commit and HEAD. None if the commit is dirty or unknown."""
+        if not commit or commit.endswith(DIRTY):
             return None
         try:
-            stat = self.git("diff", "--numstat", "--no-renames", commit, "HEAD", "--", *paths)
+            return self.git("diff", "--name-only", "--no-renames", commit, "HEAD", "--", *CODE).splitlines()
         except LabError:
             return None
-        # A binary file or a new file mode has no lines, and still counts as a change.
-        counts = (line.split()[:2] for line in stat.splitlines())
-        return sum(max(1, sum(int(count) for count in pair if count.isdigit())) for pair in counts)
 
     def fingerprint(self) -> str:
         """A hash of the product's files as they are on disk."""
@@ -60,7 +57,3 @@ class Repository:
             if (self.path / name).is_file():
                 digest.update(name.encode() + b"\0" + (self.path / name).read_bytes())
         return digest.hexdigest()
-
-    def first_commit_with(self, text: str) -> str:
-        """The commit that added this text to the campaigns' pages, or ""."""
-        return self.git("log", "--reverse", "--format=%H", f"-S{text}", "--", "tests/faults/*.md")[:8]

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 import time
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
@@ -81,16 +80,11 @@ def store(results: Results, rows: Sequence[dict[str, Any]], points: Collection[i
 
 def _others(results: Results, rows: Sequence[dict[str, Any]], points: Collection[int]) -> dict[str, Any]:
     """The stored rows that this run does not replace, and for each one when and where it was measured."""
-    name = results.data["name"]
-    stored = load(name, results.path.parent)
-    if not stored:
-        # The other rows may exist only in results/details.md, in which case that section is kept.
-        return {"runs": [], "partial": report.is_written(name)}
-    if stored.get("kubernetes") != results.data["kubernetes"]:
-        return {"runs": [], "partial": stored.get("partial", False)}
-    own = {*points, *(row["number"] for row in rows if row.get("number"))}
-    written = json.loads(json.dumps(rows))
-    others = [row for row in stored["runs"] if row.get("number") not in own and row not in written]
-    numbers = sorted({row["number"] for row in others if row.get("number")})
-    origins = {key: stored.get("origins", {}).get(key, source_line(stored)[0]) for key in map(str, numbers)}
-    return {"runs": others, "partial": stored.get("partial", False), "origins": origins}
+    stored = load(results.data["name"], results.path.parent)
+    if not stored or stored.get("kubernetes") != results.data["kubernetes"]:
+        return {"runs": []}
+    own = {*points, *(row["number"] for row in rows)}
+    others = [row for row in stored["runs"] if row["number"] not in own]
+    numbers = map(str, sorted(row["number"] for row in others))
+    origins = {key: stored.get("origins", {}).get(key, source_line(stored)[0]) for key in numbers}
+    return {"runs": others, "origins": origins}

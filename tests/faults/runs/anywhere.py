@@ -1,10 +1,10 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Kill `site`, `remove_node`, `add_nodes` and `replace_node` at random points, rerun them and compare the final state.
+"""Kill `site`, `remove_node`, `add_nodes` and `replace_node`, rerun them and compare the final state.
 
-A kill point is a random task or a random second of the run. It depends only on the seed and the point's number, so a
-single point can be reproduced from the undisturbed runs' durations in the stored results.
+A kill point is one of SITE_PHASES, a random task or a random second of the run. A random one depends only on the seed,
+the point's number and the durations of the undisturbed run's tasks.
 """
 
 from __future__ import annotations
@@ -13,14 +13,15 @@ import json
 import random
 import re
 import time
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Any
 
-from lab import faults, inventory, nodes
+from lab import faults, nodes
 from lab.errors import LabError
-from lab.podman import containers, exec_argv
+from lab.podman import exec_argv
 from lab.shell import parallel, run
 from tests.e2e.support import Run, Site
 from tests.faults.runs import machine_status
@@ -33,9 +34,11 @@ from tests.faults.runs.final_state import (
     unsafe,
     unsettled,
 )
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output, slug
 from tests.faults.support.killing import Point, kill_at
-from tests.faults.support.steps import problem_of
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import Recoverable, outcome, problem_of
 
 SEED = 7
 TASK = re.compile(r"^TASK \[(.+?)\] \**$", re.MULTILINE)
@@ -48,7 +51,22 @@ APART = 5.0
 UNSEEN_SECONDS = 55.0
 # HAProxy and the kubelet report with a delay, so a mismatch in the final state counts only after this many samples.
 ATTEMPTS = 4
-UNDISTURBED, POINT = "undisturbed", "point"
+# If a run ends before its kill point, another point is drawn, up to this many in total.
+DRAWS = 6
+SITE_PHASES = (
+    Point("while images are imported", r"TASK .*images \| Import", 3),
+    Point("just after the CA was made", r"TASK .*Configure and start HAProxy"),
+    Point("in kubeadm init", r"TASK .*Start the first control plane node", 4),
+    Point("before the pod network", r"TASK .*flannel \| Apply", 0.2),
+    Point("in kubeadm join of the second control plane", r"TASK .*kube_control_plane : join \| Join", 4),
+    Point("in kubeadm join of the third control plane", r"TASK .*kube_control_plane : join \| Join", 9, 2),
+    Point("in kubeadm join of the worker", r"TASK .*kube_worker : join \| Join", 1.5),
+)
+SETUP = (
+    "SIGKILL goes to Ansible's process group, and what it has started on a host continues. A state is unsafe if two "
+    "samples, 5 s apart, show it. The same command then runs again at once, and must end like the undisturbed run: in "
+    "etcd's members, Nodes, Leases, certificates, manifests, file modes, backends, cordons, tokens and markers."
+)
 
 
 @dataclass(frozen=True)
@@ -97,11 +115,12 @@ def lose_and_replace(name: str, servers: int) -> Operation:
 
 @dataclass(frozen=True)
 class KillPlan:
-    """A campaign. `operations` lists the operation for each kill point, in order."""
+    """`operations` has the operation of each random point. `phases` are fixed points of the first one."""
 
     name: str
     machines: tuple[str, ...]
     operations: tuple[Operation, ...]
+    phases: tuple[Point, ...] = ()
 
     def first_of_each_kind(self) -> list[Operation]:
         """The first operation of each kind."""
@@ -119,9 +138,9 @@ SITE = Operation("site", "site.yml", blank=True)
 PLANS = {
     plan.name: plan
     for plan in (
-        KillPlan("anywhere-site", ("lb1", "cp1", "cp2", "cp3", "w1"), (SITE,) * 12),
-        KillPlan("anywhere-remove", ("lb1", "cp1", "cp2", "cp3", "w1", "w2"), WORKER * 12 + CONTROL_PLANE * 12),
-        KillPlan("anywhere-replace", ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2"), (REPLACED * 3)[:14]),
+        KillPlan("site", ("lb1", "cp1", "cp2", "cp3", "w1"), (SITE,) * 12, SITE_PHASES),
+        KillPlan("remove", ("lb1", "cp1", "cp2", "cp3", "w1", "w2"), WORKER * 12 + CONTROL_PLANE * 12),
+        KillPlan("replace", ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2"), (REPLACED * 3)[:14]),
     )
 }
 
@@ -134,47 +153,8 @@ class UndisturbedRun:
     same: the final state that every operation of this kind must reach.
     """
 
-    operation: str
-    seconds: float
     walls: list[float]
-    problem: str
     same: dict[str, Any]
-    kind: str = UNDISTURBED
-
-
-@dataclass
-class PointResult:
-    """The result of one kill point.
-
-    during: the last task that had started.
-    seen: what was serving right after the kill.
-    reached: False if the run finished before the kill point.
-    refused: how many reruns found the lock still held.
-    orphans: learners and etcd members that never started, in the final state.
-    """
-
-    number: int
-    seed: int
-    operation: str
-    killed: str
-    kind: str = POINT
-    reached: bool = False
-    during: str = ""
-    ran: float = 0.0
-    seen: str = ""
-    unsafe: list[str] = field(default_factory=list)
-    refused: int = 0
-    again: float = 0.0
-    orphans: int = 0
-    problems: list[str] = field(default_factory=list)
-    problem: str = ""
-
-
-def undisturbed(runs: Sequence[Mapping[str, Any]], subnet: str) -> dict[str, UndisturbedRun]:
-    """The undisturbed runs in the results, by kind. Limited to this subnet, because certificates contain addresses."""
-    calm = [run for run in runs if run["kind"] == UNDISTURBED and not run["problem"] and not unsettled(run["same"])]
-    calm = [run for run in calm if f" {subnet}." in json.dumps(run["same"]["machines"])]
-    return {kind_of(run["operation"]): UndisturbedRun(**run) for run in calm}
 
 
 def draw_point(seed: int, campaign: str, number: int, known: UndisturbedRun) -> Point:
@@ -220,91 +200,65 @@ class KillCampaign:
         # The last known state of the cluster, or None if it has changed since.
         self.last: FinalState | None = None
 
-    def adopt(self) -> None:
-        """Reuse the cluster kept by an earlier run, adding any machines that its lab lacks."""
-        new = sorted(set(self.plan.machines) - set(containers(self.site.settings)))
-        if new:
-            nodes.up(self.site.settings, new)
-            inventory.write(self.site.settings, self.site.inventory)
-            self.run_or_fail("playbooks/add_nodes.yml", "-e", f"nodes={','.join(new)}")
-        there = self.site.kubectl_from("cp1", "get", "nodes", "-o", "jsonpath={.items[*].metadata.name}").split()
-        self.standing = True
-        self.gone = {name for name in self.plan.machines if not name.startswith("lb")} - set(there)
-
-    def undisturbed(self) -> Iterator[UndisturbedRun]:
-        """Run each operation once without a kill, unless its result is known."""
+    def undisturbed(self) -> str:
+        """Run each kind of operation once without a kill, unless its result is known."""
         for operation in [one for one in self.plan.first_of_each_kind() if one.kind_name not in self.known]:
             self.prepare(operation)
-            began = time.monotonic()
             ran = self.site.play(operation.playbook, *operation.arguments)
-            seconds = round(time.monotonic() - began, 1)
             save_output(slug(f"{operation.name} undisturbed"), ran)
             self.last = found = self.settled_state()
             problem = problem_of(ran) or "; ".join([*found.wrong, *unsettled(found.same)])
-            same = json.loads(json.dumps(found.same))
-            self.known[operation.kind_name] = UndisturbedRun(
-                operation.name, seconds, walls(ran.text, ran.budget), problem, same
-            )
             self.note(operation, problem)
-            yield self.known[operation.kind_name]
             if problem:
-                raise LabError(f"{operation.name}, undisturbed: {problem}", "so there is no state to compare with")
+                return f"{operation.name}, undisturbed: {problem}"
+            same = json.loads(json.dumps(found.same))
+            self.known[operation.kind_name] = UndisturbedRun(walls(ran.text, ran.budget), same)
+        return ""
 
-    def points(self, only: Sequence[int]) -> Iterator[PointResult]:
-        """Try the given points, or all of them, plus an extra one for each run that finished before its kill point."""
-        if only:
-            yield from map(self.point, only)
-            return
-        number, last = 1, len(self.plan.operations)
-        while number <= last:
-            outcome = self.point(number)
-            yield outcome
-            # The limit prevents an endless loop if no point can be reached.
-            last += not outcome.reached and last < 2 * len(self.plan.operations)
-            number += 1
+    def at_random(self, number: int, operation: Operation) -> str:
+        if problem := self.undisturbed():
+            return problem
+        known, count = self.known[operation.kind_name], len(self.plan.operations)
+        points = [draw_point(self.seed, self.plan.name, number + draw * count, known) for draw in range(DRAWS)]
+        return self.at_first_reached(operation, points)
 
-    def point(self, number: int) -> PointResult:
-        """Try one point. Numbers past the end of the plan wrap around. A failed check is recorded as a result."""
-        operation = self.plan.operations[(number - 1) % len(self.plan.operations)]
-        point = draw_point(self.seed, self.plan.name, number, self.known[operation.kind_name])
-        outcome = PointResult(number, self.seed, operation.name, point.name)
-        try:
-            before = self.prepare(operation)
-            self.kill(outcome, operation, point)
-            self.finish(outcome, operation, before)
-        except LabError as exc:
-            outcome.problems.append(str(exc))
-        outcome.problem = "; ".join(outcome.problems)
-        self.note(operation, outcome.problem)
-        return outcome
+    def in_phase(self, point: Point) -> str:
+        return self.undisturbed() or self.at_first_reached(self.plan.operations[0], [point])
 
-    def kill(self, outcome: PointResult, operation: Operation, point: Point) -> None:
-        """Start the run, kill it and immediately check what is still serving."""
-        began = time.monotonic()
+    def at_first_reached(self, operation: Operation, points: Sequence[Point]) -> str:
+        """Only a run that has passed all checks without being killed leads to the next point."""
+        for point in points:
+            try:
+                is_reached, problems, note = self.kill(operation, point)
+            except LabError as exc:
+                is_reached, problems, note = False, [str(exc)], point.name
+            self.note(operation, "; ".join(problems))
+            if is_reached or problems:
+                return outcome(problems, f"seed {self.seed}: {note}", is_recoverable=True)
+        return Recoverable("the run ended before its kill point, so nothing was tested", "")
+
+    def kill(self, operation: Operation, point: Point) -> tuple[bool, list[str], str]:
+        """Kill the run, check what still serves, and rerun it. Returns if it was killed, the problems and a note."""
+        before, label = self.prepare(operation), slug(f"{operation.name} {point.name}")
         killed = kill_at(self.site, operation.playbook, point, *operation.arguments)
-        outcome.ran = round(time.monotonic() - began, 1)
-        save_output(slug(f"{self.plan.name} {outcome.number} killed"), killed)
-        outcome.reached, outcome.during = killed.reached, last_task(killed.text)
-        begun = not operation.blank
-        statuses = self.machine_statuses()
-        outcome.seen = str(tolerance(statuses))
-        if unsafe(statuses, operation.servers, begun):
+        save_output(f"{label}-killed", killed)
+        statuses, has_begun, problems = self.machine_statuses(), not operation.blank, []
+        if unsafe(statuses, operation.servers, has_begun):
             time.sleep(APART)
-            outcome.unsafe = unsafe(self.machine_statuses(), operation.servers, begun)
-            outcome.problems += [f"unsafe: {found}" for found in outcome.unsafe]
+            problems += [f"unsafe: {found}" for found in unsafe(self.machine_statuses(), operation.servers, has_begun)]
+        ran, refusals = self.again(operation)
+        save_output(f"{label}-again", ran)
+        self.last, wrong = self.compare(operation, before)
+        note = f"{point.name}, in {last_task(killed.text)}; then {tolerance(statuses)}; lock refusals: {refusals}"
+        return killed.reached, list(filter(None, [*problems, problem_of(ran), *wrong])), note
 
-    def finish(self, outcome: PointResult, operation: Operation, before: FinalState) -> None:
-        """Rerun the command to completion and compare the state with that of an undisturbed run."""
-        began = time.monotonic()
-        ran, outcome.refused = self.again(operation)
-        outcome.again = round(time.monotonic() - began, 1)
-        save_output(slug(f"{self.plan.name} {outcome.number} again"), ran)
-        if problem := problem_of(ran):
-            outcome.problems.append(problem)
-        found, wrong = self.compare(operation, before)
-        self.last = found
-        outcome.orphans = sum(not member.endswith(" voter") or "never" in member for member in found.same["members"])
-        outcome.problems += wrong
+    def steps(self) -> Steps:
+        operations = enumerate(self.plan.operations, 1)
+        return [
+            ("the undisturbed runs", self.undisturbed),
+            *((f"{one.name}, killed at random", partial(self.at_random, number, one)) for number, one in operations),
+            *((f"{self.plan.name}, killed {point.name}", partial(self.in_phase, point)) for point in self.plan.phases),
+        ]
 
     def prepare(self, operation: Operation) -> FinalState:
         """Prepare the cluster for the operation. Returns its state, read before any machine is destroyed."""
@@ -398,3 +352,9 @@ class KillCampaign:
                 break
             time.sleep(APART)
         return found, wrong
+
+
+def rows(site: Site, only: Collection[int], *, seed: int) -> Iterator[NumberedStep]:
+    """Run the plan that has the lab's machines."""
+    (plan,) = (plan for plan in PLANS.values() if list(plan.machines) == site.cluster.names)
+    return numbered_steps.run(site, {1: KillCampaign(site, plan, seed).steps()}, only)

@@ -16,8 +16,9 @@ import re
 import signal
 import subprocess
 import time
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -26,14 +27,13 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lea
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lock as run_lock
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock import LockHolder
 from bench.ssh_log import counting_environment
-from lab.errors import LabError
+from lab import nodes
 from lab.settings import CHECKOUT
 from lab.shell import wait_for
 from tests.e2e.support import PLAYBOOK, Site
-from tests.faults.support.cases import provide_machines
-from tests.faults.support.steps import problem_of
+from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.steps import StepAction, outcome, problem_of
 
-MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
 CPUS = 1.0
 PAIRS, KILLS, STALE = 30, 3, 3
 # Limits in seconds: between the starts of the two runs, and until the losing run exits.
@@ -46,17 +46,6 @@ MINUTES = 5
 HOLDS = r"TASK .*Preflight \| Read the host's facts"
 REFUSED = "Another run is changing this cluster, so nothing was changed"
 LOST = "has lost the cluster lock"
-
-
-@dataclass
-class ConcurrentResult:
-    """One result. `seconds` is the time until the losing run exited, the lock was freed or the stale run exited."""
-
-    kind: str
-    seconds: float = 0.0
-    problem: str = ""
-    apart: float = 0.0
-    winner: str = ""
 
 
 @dataclass
@@ -163,7 +152,7 @@ class ConcurrentRuns:
         wait_for("the Lease without a holder", lambda: self.holder() is None, run_lock.LEASE_SECONDS + 15, 0.1)
         return time.monotonic() - began
 
-    def pair(self, number: int) -> ConcurrentResult:
+    def pair(self, number: int) -> tuple[float, str]:
         """Start two runs together. One must proceed, and the other must exit quickly without doing anything."""
         controllers = ("here", "here") if number % 2 else ("here", "there")
         apart = round(self.random.uniform(0, APART), 2)
@@ -175,9 +164,7 @@ class ConcurrentRuns:
         (loser, winner) = runs if runs[0].process.poll() is not None else runs[::-1]
         loser.ended = time.monotonic()
         statuses = loser.wait(), winner.wait()
-        kind = "one controller" if number % 2 else "two controllers"
-        problem = pair_problems(loser, winner, statuses, self.label())
-        return ConcurrentResult(kind, round(loser.seconds, 2), problem, apart, winner.name)
+        return loser.seconds, pair_problems(loser, winner, statuses, self.label())
 
     def holding(self, name: str, controller: str = "here") -> BackgroundRun:
         """Start a run and wait until it holds the lock but has not changed anything yet."""
@@ -185,12 +172,11 @@ class ConcurrentRuns:
         run.reaches(HOLDS)
         return run
 
-    def killed(self, number: int, *, keeper: bool) -> ConcurrentResult:
+    def killed(self, number: int, *, keeper: bool) -> tuple[float, str]:
         """Kill the run that holds the lock.
 
         Its lock process releases the Lease; if that dies too, the Lease expires.
         """
-        kind = "Ansible and its keeper killed" if keeper else "Ansible killed"
         run = self.holding(f"killed-{number}-{int(keeper)}")
         run.signal(signal.SIGKILL, keeper=keeper)
         began = time.monotonic()
@@ -204,11 +190,9 @@ class ConcurrentRuns:
             ((found := self.label()) != following.name, f"the label says {found}"),
             (free > limit, f"the lock was free only after {free:.1f} s"),
         ]
-        return ConcurrentResult(
-            kind, round(free, 2), "; ".join(text for bad, text in wrong if bad), winner=following.name
-        )
+        return free, "; ".join(text for bad, text in wrong if bad)
 
-    def stale(self, number: int) -> ConcurrentResult:
+    def stale(self, number: int) -> tuple[float, str]:
         """Freeze a run and its lock process until another run has made its change, then resume them."""
         run = self.holding(f"stale-{number}")
         run.signal(signal.SIGSTOP, keeper=True)
@@ -228,24 +212,45 @@ class ConcurrentRuns:
             (any(row["changed"] for row in run.cost().values()), f"the stale run changed {run.cost()}"),
             ((found := self.label()) != following.name, f"the label says {found}"),
         ]
-        problem = "; ".join(text for bad, text in wrong if bad)
-        return ConcurrentResult("frozen past the Lease", round(seconds, 2), problem, winner=following.name)
+        return seconds, "; ".join(text for bad, text in wrong if bad)
 
-    def meetings(self, *, reuse: bool = False) -> Iterator[ConcurrentResult]:
-        provide_machines(self.site, reuse=reuse)
-        if problem := problem_of(self.site.play("site.yml")):
-            raise LabError(f"site: {problem}")
-        works: list[Callable[[int], ConcurrentResult]] = [self.pair] * PAIRS
-        works += [lambda number: self.killed(number, keeper=False)] * KILLS
-        works += [lambda number: self.killed(number, keeper=True)] * KILLS
-        works += [self.stale] * STALE
+    def prepare(self) -> str:
+        """The limits of these steps hold for machines that cannot take every core."""
+        settings = self.site.settings
+        nodes.limit_cpus(replace(settings, cpus=settings.cpus or CPUS), self.site.cluster.names)
+        nodes.set_cpu_weight()
+        return problem_of(self.site.play("site.yml"))
+
+    def repeat(self, work: Callable[[int], tuple[float, str]], times: int, measured: str) -> str:
+        """`work` returns the seconds that it has measured, and its problem."""
         try:
-            for number, work in enumerate(works, 1):
-                yield work(number)
+            seconds, problems = zip(*map(work, range(1, times + 1)), strict=True)
         finally:
             for run in self.runs:
                 if run.process.poll() is None:
                     run.signal(signal.SIGKILL, keeper=False)
+        note = f"{times} times; {measured} after {min(seconds):.1f} to {max(seconds):.1f} s"
+        return outcome(problems, note, is_recoverable=True)
+
+    def steps(self) -> Steps:
+        """These need a healthy cluster."""
+
+        def killed(*, keeper: bool) -> StepAction:
+            return partial(self.repeat, partial(self.killed, keeper=keeper), KILLS, "the lock was free")
+
+        return (
+            ("each machine is limited to one core, and `site` passes", self.prepare),
+            (
+                "two runs start together, on one or two controllers",
+                partial(self.repeat, self.pair, PAIRS, "one exited"),
+            ),
+            ("the lock's holder is killed, and the next run acts", killed(keeper=False)),
+            ("its lock process is killed too, and the next run acts", killed(keeper=True)),
+            (
+                "a run that was frozen past its Lease changes nothing",
+                partial(self.repeat, self.stale, STALE, "it exited"),
+            ),
+        )
 
 
 def label(children: Mapping[str, Any], value: str) -> None:

@@ -5,7 +5,7 @@
 
 With --keep, it can resume at any step:
 
-    python3 -m tests.faults own_ca --keep --points 3-5
+    python3 -m tests.faults rotation --keep --points 103-105
 
 Other campaigns can use `company_of`, `supply` and `status_for`.
 """
@@ -32,7 +32,6 @@ from lab.shell import run as run_command
 from tests.company_ca import Company, Issued, administrator, issued
 from tests.e2e.support import PRIVATE, Run, Site
 from tests.faults.operations import operations
-from tests.faults.reports import report_rows
 from tests.faults.security import secret_scan
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import LOGS, save_output
@@ -51,6 +50,7 @@ client.sendall(b"show stat\\n")
 rows = csv.DictReader(client.makefile())
 print(*(row["status"] for row in rows if (row["# pxname"], row["svname"]) == ("kube_api", "cp2")))
 """
+SETUP = "One load balancer, one control plane and one worker. The CAs are two levels below the root."
 
 
 def vault(site: Site) -> VaultLib:
@@ -237,9 +237,3 @@ def groups(site: Site, company: Company) -> dict[int, Steps]:
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     site.minutes = operations.MINUTES
     return numbered_steps.run(site, groups(site, company_of(site)), only)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = "One load balancer, one control plane and one worker. The CAs are two levels below the root."
-    return numbered_steps.section("A company's intermediate CAs", setup, data)

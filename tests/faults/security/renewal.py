@@ -4,7 +4,7 @@
 """Certificate renewal: under load, repeated, killed, after everything has expired, and with a CA that expires soon.
 
 The certificates really expire: kubeadm issues them with a lifetime of minutes, and the test waits for the API to go
-down.
+down. The same cluster first has its encryption key rotated.
 """
 
 from __future__ import annotations
@@ -14,7 +14,6 @@ import re
 import ssl
 import time
 from collections.abc import Callable, Collection, Iterator
-from dataclasses import dataclass, replace
 from datetime import datetime, timedelta, timezone
 from functools import partial
 
@@ -24,13 +23,18 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.host_lock_file import LOCK_FILE
+from lab.errors import LabError
 from lab.releases import release
 from lab.shell import parallel
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, watched
 from tests.e2e.workload import Workload
-from tests.faults.support.cases import save_output, save_text, slug
+from tests.faults.security.rotate_key import RotationCampaign
+from tests.faults.support import numbered_steps
+from tests.faults.support.cases import observed, save_output, save_text
 from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import StepAction, outcome
 from tests.lanes import KUBE_VERSION
 
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
@@ -56,55 +60,29 @@ KILLED = (
     Point("the first control plane's static pods are stopped", r"TASK .*renew \| Renew, restart", 6),
     Point("the second control plane has left HAProxy", r"TASK .*prepare_stop \| Transfer etcd leadership", 0.2, 2),
 )
-
-
-@dataclass
-class RenewalResult:
-    name: str
-    problem: str = ""
-    seconds: float = 0.0
-    gap: float = 0.0
-    share: float = 0.0
-    acknowledged: int = 0
-    told: str = ""
-    number: int = 0
+SETUP = (
+    "2 load balancers, 3 control planes and 2 workers, each limited to one core. Under the prober, four clients read "
+    "or write ten times a second through the VIP. Certificates really expire: kubeadm issues them with a lifetime of "
+    "minutes. After each renewal, what every port serves is compared with its file."
+)
 
 
 class RenewalCampaign:
-    def __init__(self, site: Site, only: Collection[int] = ()) -> None:
+    def __init__(self, site: Site) -> None:
         self.site = site
-        self.only = only
         self.planes = [name for name in site.cluster.names if name.startswith("cp")]
+        self.workload = Workload(site)
 
-    def rows(self) -> Iterator[RenewalResult]:
-        """Run all cases in order on one cluster."""
-        self.site.cluster.recreate()
-        run = self.site.play("site.yml")
-        if run.status:
-            raise RuntimeError(f"site failed: {run.problem()}")
-        workload = Workload(self.site)
-        workload.start(IMAGE)
-        yield from self.cases(workload)
-
-    def cases(self, workload: Workload) -> Iterator[RenewalResult]:
-        month, gone = timedelta(days=30), timedelta(days=-1)
-        cases: tuple[Callable[[], RenewalResult], ...] = (
-            lambda: self.under_the_prober(workload),
-            lambda: self._timed("a second run", self.second),
-            lambda: self.by_timers(workload),
-            lambda: self._timed("the CA ends in 30 days", lambda: self.refused(month)),
-            lambda: self._timed("the CA has expired", lambda: self.refused(gone)),
-            lambda: self._timed("everything expired, no API", self.everything_expired),
-            lambda: self._timed(f"killed {len(KILLED)} times, then finished by the same command", self.killed),
+    def steps(self) -> Steps:
+        return (
+            ("`renew_certificates` renews everything under the prober", self.under_the_prober),
+            ("a second run changes nothing", self.second),
+            ("the timers' units renew under the prober, all started at once", self.by_timers),
+            ("a CA that expires in 30 days is refused", partial(self.refused, timedelta(days=30))),
+            ("an expired CA is refused", partial(self.refused, timedelta(days=-1))),
+            ("all certificates have expired, and the API is down", self.everything_expired),
+            (f"the renewal is killed {len(KILLED)} times, and finishes", self.killed),
         )
-        for number, case in enumerate(cases, 1):
-            if not self.only or number in self.only:
-                yield replace(case(), number=number)
-
-    def _timed(self, name: str, action: Callable[[], tuple[str, str]]) -> RenewalResult:
-        began = time.monotonic()
-        problem, told = action()
-        return RenewalResult(name, problem, round(time.monotonic() - began, 1), told=told)
 
     def play(self, name: str, *words: str) -> Run:
         """Run the renewal and save its output."""
@@ -135,13 +113,11 @@ class RenewalCampaign:
             f"{name} keeps {kept}" for name in nodes if (kept := self.site.on(name, "sh", "-c", left).split())
         ]
 
-    def under_the_prober(self, workload: Workload) -> RenewalResult:
-        """Renew all certificates while clients use the cluster."""
-        return self._watched(
-            "all certificates, under the prober", workload, lambda: self.play("all", "-e", "renew_all=true").problem()
-        )
+    def under_the_prober(self) -> str:
+        self.workload.start(IMAGE)
+        return self._watched("renewal", lambda: self.play("all", "-e", "renew_all=true").problem())
 
-    def by_timers(self, workload: Workload) -> RenewalResult:
+    def by_timers(self) -> str:
         """Start the timer units on all control planes at once. Only the Lease serializes them."""
         self.shorten(DUE)
         run = self.site.play("site.yml", "-e", json.dumps({"kube_certificates_renewal_timer": True}))
@@ -156,15 +132,13 @@ class RenewalCampaign:
             save_text("renewal-journals", "\n".join(f"{name}\n{text}" for name, text in journals.items()))
             return "; ".join(f"{name}: {text[-300:]}" for name, text in journals.items() if DONE not in text)
 
-        return self._watched("by the timers' units, all started at once", workload, lambda: run.problem() or work())
+        return self._watched("renewal-timers", lambda: run.problem() or work())
 
-    def _watched(self, name: str, workload: Workload, renew: Callable[[], str]) -> RenewalResult:
+    def _watched(self, name: str, renew: StepAction) -> str:
         """Renew everything while clients use the cluster."""
         before = self.files()
-        began = time.monotonic()
-        with watched(self.site, workload, slug(name)) as seen:
+        with watched(self.site, self.workload, name) as seen:
             problem = renew()
-        seconds = round(time.monotonic() - began, 1)
         after = self.files()
         kept = [
             f"{path} on {host} was not renewed"
@@ -172,18 +146,9 @@ class RenewalCampaign:
             for path, digest in after[host].items()
             if _is_renewed(path) and before[host].get(path) == digest
         ]
-        api = seen.api
-        return RenewalResult(
-            name,
-            "; ".join(filter(None, [problem, *kept, *self.wrong(), *seen.problems])),
-            seconds,
-            api["longest_gap"],
-            api["failed_share"],
-            api["ledger"]["acknowledged"],
-            f"{sum(map(_is_renewed, after['cp1']))} files of cp1",
-        )
+        return outcome([problem, *kept, *self.wrong(), *seen.problems], observed(seen), is_recoverable=not problem)
 
-    def second(self) -> tuple[str, str]:
+    def second(self) -> str:
         """A second run must change and restart nothing, because nothing is due."""
         files, processes = self.files(), self.site.cluster.processes()
         run = self.play("second")
@@ -191,19 +156,18 @@ class RenewalCampaign:
         wrong += [f"changed: {run.changed()}"] if run.changed() else []
         wrong += ["files changed"] if self.files() != files else []
         wrong += ["processes were restarted"] if self.site.cluster.processes() != processes else []
-        return "; ".join(
-            wrong
-        ), "nothing is due" if "no certificate is due" in run.text else "the run does not say that nothing is due"
+        note = "nothing is due" if "no certificate is due" in run.text else "the run does not say that nothing is due"
+        return outcome(wrong, note, is_recoverable=True)
 
-    def killed(self) -> tuple[str, str]:
+    def killed(self) -> str:
         """Kill the renewal twice, then run it to completion."""
         self.shorten(DUE)
         missed = [f"not reached: {point.name}" for point in KILLED if not kill_at(self.site, PLAYBOOK, point).reached]
-        return "; ".join(filter(None, [*missed, self.whole(self.play("killed"))])), ""
+        return outcome([*missed, self.whole(self.play("killed"))])
 
     def whole(self, run: Run) -> str:
         """The problems after a run that should have renewed everything."""
-        return run.problem() or "; ".join(filter(None, [*self.wrong(), self.second()[0]]))
+        return run.problem() or "; ".join(filter(None, [*self.wrong(), self.second()]))
 
     def shorten(self, life: timedelta) -> None:
         """Reissue the control plane certificates with this lifetime and restart everything to pick them up."""
@@ -231,10 +195,10 @@ class RenewalCampaign:
         deadline = time.monotonic() + seconds
         while not ask():
             if time.monotonic() > deadline:
-                raise RuntimeError(what)
+                raise LabError(what)
             time.sleep(2)
 
-    def refused(self, ends: timedelta) -> tuple[str, str]:
+    def refused(self, ends: timedelta) -> str:
         """If the CA on cp2 expires at the given time, the renewal must be refused and change nothing on any host."""
         whole = self.site.on("cp2", "cat", f"{PKI}/ca.crt")
         self._write("cp2", f"{PKI}/ca.crt", self._ca_until(whole, ends))
@@ -245,7 +209,8 @@ class RenewalCampaign:
             wrong += ["files changed"] if self.files() != files else []
             wrong += ["processes were restarted"] if self.site.cluster.processes() != processes else []
             said = CA_REFUSAL.search(" ".join(run.text.split()))
-            return "; ".join(wrong + ([] if said else ["the run does not name the CA"])), said[1] if said else ""
+            wrong += [] if said else ["the run does not name the CA"]
+            return outcome(wrong, said[1] if said else "", is_recoverable=True)
         finally:
             self._write("cp2", f"{PKI}/ca.crt", whole)
 
@@ -292,7 +257,7 @@ class RenewalCampaign:
         self._write(node, KUBELET_PEM, pem.decode())
         self.site.on(node, "systemctl", "restart", "--no-block", "kubelet")
 
-    def everything_expired(self) -> tuple[str, str]:
+    def everything_expired(self) -> str:
         """No control plane has a valid certificate and two kubelets do not start: one command must repair it."""
         self.shorten(timedelta(seconds=LIFE))
         for node in ("cp1", "w1"):
@@ -305,7 +270,7 @@ class RenewalCampaign:
             self.site.on(name, "sh", "-c", f"kill $(pidof {COMPONENTS}) 2>/dev/null || true")
         time.sleep(10)
         if any(map(self.ready, self.planes)):
-            return "the API still answered after a restart with expired certificates", ""
+            return "the API still answered after a restart with expired certificates"
         began = time.monotonic()
         run = self.play("expired")
         seconds = time.monotonic() - began
@@ -314,7 +279,7 @@ class RenewalCampaign:
             if "No API server can be used" in run.text
             else "the run does not say that the API is down"
         )
-        return self.whole(run), f"{said}; {seconds:.0f} s for one command"
+        return outcome([self.whole(run)], f"{said}; {seconds:.0f} s for one command")
 
 
 def _is_renewed(path: str) -> bool:
@@ -323,3 +288,7 @@ def _is_renewed(path: str) -> bool:
     if path.startswith(PKI):
         return not name.startswith(("ca.", "front-proxy-ca.", "sa."))
     return name in ("admin.conf", "super-admin.conf", "controller-manager.conf", "scheduler.conf")
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    return numbered_steps.run(site, {1: RotationCampaign(site).steps(), 21: RenewalCampaign(site).steps()}, only)

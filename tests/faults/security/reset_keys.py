@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 from types import ModuleType
@@ -18,11 +18,12 @@ from lab.shell import parallel, run
 from tests.e2e.support import Run, Site
 from tests.faults.install.reset import CONFIRM, RESET
 from tests.faults.security import credential_scan, secret_scan
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
-from tests.faults.support.steps import StepResult, problem_of, refused, run_steps
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import problem_of, refused
 
 MACHINES = ("lb1", "cp1", "cp2", "etcd1", "w1", "w2")
-CPUS = 0.0
 BACKUP = "playbooks/backup_etcd.yml"
 RECEIVED = "/var/lib/etcd-backup/sets"
 PASSWORD = "lab-password-5f1c9e"
@@ -45,6 +46,11 @@ find /etc/systemd/system /etc/ssh/sshd_config.d -name '*quorum-kubeadm*'
 getent passwd etcd-backup kube-monitor | cut -d: -f1
 find /var/lib -maxdepth 3 -nouser
 """
+SETUP = (
+    "1 load balancer, 2 control planes, 1 etcd machine, 1 worker and 1 dedicated monitor, with backups. After "
+    "`remove_node` and `reset`, all files except binaries and images are searched for keys, passwords and etcd data. "
+    "Each hit must be in the playbook's report."
+)
 
 
 def dedicated_monitor(groups: dict[str, Any]) -> None:
@@ -178,18 +184,20 @@ class ResetKeysCampaign:
         changed = f"changed: {done.changed()}" if unchanged and done.changed() else ""
         return done.problem() or changed or self.left(reports)
 
-    def steps(self) -> Iterator[StepResult]:
-        yield from run_steps(
-            (
-                ("`site` with a new destination and no encryption: refused", self.refusal),
-                ("`site` with the opt-out", self.build),
-                ("`backup_etcd`: PKI archives reach control planes only", self.back_up),
-                ("archives on the etcd machine are deleted, except an only copy", self.purge),
-                ("the scan finds the keys and credentials of the running cluster", self.collect),
-                ("`remove_node` of a control plane: only what it lists remains", self.remove),
-                ("the next backup does not go to the removed machine", self.after_removal),
-                ("`add_nodes` on the same machine: copies go both ways", self.rejoin),
-                ("`reset` of all hosts: only what it lists remains", lambda: self.reset("reset")),
-                ("`reset` again: no change, and the same is listed", lambda: self.reset("again", unchanged=True)),
-            )
+    def steps(self) -> Steps:
+        return (
+            ("`site` with a new destination and no encryption: refused", self.refusal),
+            ("`site` with the opt-out", self.build),
+            ("`backup_etcd`: PKI archives reach control planes only", self.back_up),
+            ("archives on the etcd machine are deleted, except an only copy", self.purge),
+            ("the scan finds the keys and credentials of the running cluster", self.collect),
+            ("`remove_node` of a control plane: only what it lists remains", self.remove),
+            ("the next backup does not go to the removed machine", self.after_removal),
+            ("`add_nodes` on the same machine: copies go both ways", self.rejoin),
+            ("`reset` of all hosts: only what it lists remains", lambda: self.reset("reset")),
+            ("`reset` again: no change, and the same is listed", lambda: self.reset("again", unchanged=True)),
         )
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    return numbered_steps.run(site, {1: ResetKeysCampaign(site).steps()}, only)

@@ -5,7 +5,7 @@
 
 With --keep, it can resume at any step:
 
-    python3 -m tests.faults rotate_ca --keep --points 1-3
+    python3 -m tests.faults rotation --keep --points 201-203
 """
 
 from __future__ import annotations
@@ -31,7 +31,6 @@ from tests.faults.addons.addons_thanos import settle
 from tests.faults.monitoring import alert_faults
 from tests.faults.operations import operations
 from tests.faults.operations.operations_reboot import GAP_SECONDS, RATE, on_each
-from tests.faults.reports import report_rows
 from tests.faults.security import own_ca
 from tests.faults.security import rotate_ca_clients as clients
 from tests.faults.security.rotate_ca_clients import SavedCredentials
@@ -60,6 +59,7 @@ SIGNING = Point("the second control plane signs", r"TASK \[Control plane nodes \
 UNFINISHED = 'ALERTS{alertname="CaRotationUnfinished"}'
 TOP = "kubectl --kubeconfig /etc/kubernetes/admin.conf top nodes 2>&1 || echo '<unknown>'"
 ETCDCTL = f"etcdctl --cacert {PKI}/etcd/ca.crt --cert {PKI}/etcd/peer.crt --key {PKI}/etcd/peer.key"
+SETUP = f"Steps 201 to 209 have three control planes, and clients send {RATE:g} requests a second."
 
 
 def play(site: Site, playbook: str, *arguments: str) -> Run:
@@ -343,9 +343,3 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     site.minutes, site.version = operations.MINUTES, BEFORE
     for row in numbered_steps.run(site, groups(site), only):
         yield row if row.number < FIRST_SINGLE else replace(row, kubernetes=KUBE_VERSION)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = f"Steps 1 to 9 have three control planes, and clients send {RATE:g} requests a second."
-    return numbered_steps.section("Rotating the CAs", setup, data)

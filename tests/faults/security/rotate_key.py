@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Rotate the encryption key for Secrets while the prober runs, then rotate it again and kill that run at many points.
 
-After each step the stored values are read with etcdctl, and all Secrets through every API server.
+After each kill, all Secrets are read through every API server. After each rotation, they are also read with etcdctl.
 """
 
 from __future__ import annotations
@@ -12,10 +12,7 @@ import base64
 import json
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from functools import partial
-from typing import Any
 
 from bench.probing import ASKED, RATE, probing, report
 from lab.errors import LabError
@@ -24,9 +21,9 @@ from lab.shell import output
 from tests.e2e.support import Run, Site
 from tests.faults.support.cases import save_output
 from tests.faults.support.killing import Point, kill_at
-from tests.faults.support.steps import problem_of
+from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.steps import outcome, problem_of
 
-MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1")
 PLANES = ("cp1", "cp2", "cp3")
 ROTATE = "playbooks/rotate_encryption_key.yml"
 SECRETS = 300
@@ -45,18 +42,6 @@ POINTS = (
     Point("everything is written again", r"TASK .*rewrite \| Write every object", 0.4),
     Point("the first API server drops the old key", START, 0.5),
 )
-
-
-@dataclass
-class RotationStep:
-    """One step. `gap` and `acknowledged` come from the prober, if it ran."""
-
-    name: str
-    problem: str = ""
-    seconds: float = 0.0
-    gap: float = 0.0
-    acknowledged: int = 0
-    stored: str = ""
 
 
 class RotationCampaign:
@@ -125,38 +110,23 @@ class RotationCampaign:
         save_output(f"rotate-{name}", run)
         return problem_of(run, unchanged=False)
 
-    def step(self, name: str, work: Callable[[], str]) -> RotationStep:
-        """Run one step and count the Secrets in etcd afterwards."""
-        began = time.monotonic()
-        try:
-            problem = work()
-            stored = ", ".join(f"{count} {prefix}" for prefix, count in sorted(self.stored().items()))
-        except LabError as exc:
-            problem, stored = str(exc)[:300], ""
-        return RotationStep(name, problem, round(time.monotonic() - began, 1), stored=stored)
-
     def planned(self) -> str:
         """`--check` must print the plan and change nothing."""
         run = self.site.play(ROTATE, "--check")
         wrong = [] if "make key2" in run.text and not run.status else [f"status {run.status}, or no plan"]
         return "; ".join(wrong) or (f"changed {run.changed()}" if run.changed() else "")
 
-    def watched(self) -> RotationStep:
+    def watched(self) -> str:
         """Rotate the key while the prober runs."""
         out = self.site.cluster.work / "probes" / "rotate-key"
-
-        def work() -> str:
-            with probing(self.site.cluster, out, RATE, ASKED):
-                return self.keep("whole", self.site.play(ROTATE)) or self.ends_with("key2")
-
-        step = self.step("a rotation, undisturbed", work)
-        api: dict[str, Any] = report(out)
-        step.gap, step.acknowledged = api["longest_gap"], api["ledger"]["acknowledged"]
-        problems = [f"the ledger: {problem}" for problem in api["ledger"]["problems"]]
-        if step.gap > LONGEST_GAP:
-            problems.append(f"the API's longest gap is {step.gap} s")
-        step.problem = "; ".join(filter(None, [step.problem, *problems]))
-        return step
+        with probing(self.site.cluster, out, RATE, ASKED):
+            problem = self.keep("whole", self.site.play(ROTATE)) or self.ends_with("key2")
+        api = report(out)
+        problems = [problem, *(f"the ledger: {problem}" for problem in api["ledger"]["problems"])]
+        if api["longest_gap"] > LONGEST_GAP:
+            problems.append(f"the API's longest gap is {api['longest_gap']} s")
+        note = f"gap {api['longest_gap']} s; {api['ledger']['acknowledged']} writes acknowledged"
+        return outcome(problems, note, is_recoverable=not problem)
 
     def kill(self, point: Point) -> str:
         """Kill the rotation at this point. The API servers that run afterwards must read all Secrets."""
@@ -165,22 +135,11 @@ class RotationCampaign:
         time.sleep(5)
         return self.unreadable()
 
-    def steps(self) -> Iterator[RotationStep]:
-        """Run the steps, stopping at the first failure."""
-        works: list[Callable[[], RotationStep]] = [
-            lambda: self.step("`site` from fresh machines, 300 Secrets", self.build),
-            lambda: self.step("`--check`: the plan, nothing changes", self.planned),
-            self.watched,
+    def steps(self) -> Steps:
+        return [
+            (f"`site` installs the cluster, which gets {SECRETS} Secrets", self.build),
+            ("`rotate_encryption_key --check` prints the plan, and changes nothing", self.planned),
+            ("`rotate_encryption_key` under the prober", self.watched),
+            *((f"the next rotation is killed when {point.name}", partial(self.kill, point)) for point in POINTS),
+            ("that rotation finishes", lambda: self.keep("killed", self.site.play(ROTATE)) or self.ends_with("key3")),
         ]
-        works += [partial(self.step, f"killed while {point.name}", partial(self.kill, point)) for point in POINTS]
-        works.append(
-            lambda: self.step(
-                f"the rotation that was killed {len(POINTS)} times, to its end",
-                lambda: self.keep("killed", self.site.play(ROTATE)) or self.ends_with("key3"),
-            )
-        )
-        for work in works:
-            done = work()
-            yield done
-            if done.problem:
-                return

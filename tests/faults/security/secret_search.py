@@ -14,7 +14,7 @@ import json
 import os
 import re
 import subprocess
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
@@ -24,15 +24,16 @@ from unittest import mock
 from lab.podman import exec_argv
 from lab.shell import parallel, run
 from tests.e2e.support import PRIVATE, TOKEN, ProcessWatch, Run, Site
+from tests.faults.runs.pairs import ConcurrentRuns
 from tests.faults.security import secret_scan
 from tests.faults.security.renewal import KILLED as RENEW_POINTS
 from tests.faults.security.rotate_key import POINTS as ROTATE_POINTS
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
 from tests.faults.support.killing import KilledRun, Point, kill_at
-from tests.faults.support.steps import StepAction, StepResult, run_steps
+from tests.faults.support.numbered_steps import NumberedStep, Steps
 
 MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
-CPUS = 0.0
 # The files where private keys belong. The search does not see into compressed PKI archives or the encrypted Secrets in
 # snapshots.
 PLACES = re.compile(
@@ -45,6 +46,12 @@ LOUD = ("-vvvv", "--diff")
 SITE, RENEW, ROTATE = "site.yml", "playbooks/renew_certificates.yml", "playbooks/rotate_encryption_key.yml"
 BACKUP = "playbooks/backup_etcd.yml"
 JOIN = Point("in the join of the second control plane", r"TASK .*kube_control_plane : join \| Join", 4)
+SETUP = (
+    "1 load balancer, 3 control planes and 1 worker. Up to step 7, every run has `-vvvv --diff`, a log and a fact "
+    "cache. The private keys, encryption keys and tokens of all machines are then searched for in their files, "
+    "journals and processes, and on the controller. They may only be in their own files, readable by root alone. The "
+    "later steps test the run lock, with two home directories as two controllers."
+)
 
 
 class SecretSearchCampaign:
@@ -136,10 +143,9 @@ class SecretSearchCampaign:
         self.site.cluster.recreate()
         return self.killed(SITE, JOIN)
 
-    def steps(self) -> Iterator[StepResult]:
-        """Run the steps, stopping at the first failure."""
+    def steps(self) -> Steps:
         every = ("-e", "renew_all=true")
-        parts: list[tuple[str, StepAction]] = [
+        return [
             (f"`site` killed {JOIN.name}", self.build),
             ("`site`, to its end", partial(self.ended, SITE)),
             ("`backup_etcd`", partial(self.ended, BACKUP)),
@@ -154,4 +160,7 @@ class SecretSearchCampaign:
             ),
             ("`rotate_encryption_key`, to its end", partial(self.ended, ROTATE)),
         ]
-        yield from run_steps(parts)
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    return numbered_steps.run(site, {1: SecretSearchCampaign(site).steps(), 11: ConcurrentRuns(site).steps()}, only)

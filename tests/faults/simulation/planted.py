@@ -5,49 +5,36 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Collection, Iterator
+from functools import partial
 from pathlib import Path
 
-from bench.tables import source_line, table
-from tests.faults.reports.report_rows import Run, verdict
-from tests.model.planted_bugs import BUG_IN_TASKS, BUGS, COMPARISON, SEARCHES, Verdict, run_checks
+from tests.e2e.support import Site
+from tests.faults.support import numbered_steps
+from tests.faults.support.numbered_steps import NumberedStep
+from tests.faults.support.steps import Passed, Recoverable
+from tests.model.planted_bugs import BUG_IN_TASKS, BUGS, COMPARISON, SEARCHES, Bug, run_checks
+
+SETUP = (
+    "Each bug is planted in a copy of the collection, and one of the model's general checks must report a broken "
+    "invariant. The bugs were known when the checks were written."
+)
 
 
-@dataclass(frozen=True)
-class Planting:
-    bug: str
-    test: str
-    invariant: str
-    problem: str
+def plant(work: Path, bug: Bug) -> str:
+    found = run_checks(work / bug.name, [bug.edit], bug.checks)
+    if found.invariant:
+        return Passed(f"`{found.test}`: {found.invariant}")
+    return Recoverable(f"{found.test} has crashed: {found.message}" if found.test else "not found", "")
 
 
-def _miss(outcome: Verdict) -> str:
-    if outcome.invariant:
-        return ""
-    return f"{outcome.test} has crashed: {outcome.message}" if outcome.test else "not found"
+def unchanged(work: Path) -> str:
+    found = run_checks(work / "unchanged", (), (*SEARCHES, *COMPARISON))
+    return found.test and f"{found.test}: {found.message}"
 
 
-def rows(work: Path) -> Iterator[Planting]:
-    for bug in (*BUGS, BUG_IN_TASKS):
-        outcome = run_checks(work / bug.name, [bug.edit], bug.checks)
-        yield Planting(bug.effect, outcome.test, outcome.invariant, _miss(outcome))
-    outcome = run_checks(work / "unchanged", (), (*SEARCHES, *COMPARISON))
-    yield Planting("None", outcome.test, outcome.invariant, outcome.test and f"{outcome.test}: {outcome.message}")
-
-
-def section(data: Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    cells = [
-        [run["bug"], f"`{run['test']}`" if run["test"] else "", run["invariant"], verdict(run["problem"], "passed")]
-        for run in data["runs"]
-    ]
-    return [
-        "## Bugs planted for the model",
-        "",
-        *source_line(data),
-        "Each bug was planted in a copy of the collection, and one of the model's general checks had to report a "
-        "broken invariant. Without a bug, all of them had to pass. The bugs were known when the checks were written.",
-        "",
-        *table(["bug", "first failing test", "invariant", "result"], cells),
-    ]
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    bugs = [(bug.effect, partial(plant, site.work, bug)) for bug in (*BUGS, BUG_IN_TASKS)]
+    return numbered_steps.run(
+        site, {1: [*bugs, ("Without a bug, all checks pass", partial(unchanged, site.work))]}, only
+    )

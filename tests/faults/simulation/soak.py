@@ -4,7 +4,7 @@
 """Seeded operations and faults from tests/model on one real cluster, which is compared with the model after each.
 
 An application and the prober run throughout. After each round, the printed next steps must repair the cluster.
-The campaign soak has a VIP, and soak-proxies has local proxies instead. With --keep, they continue on the same cluster:
+One cluster has a VIP, and the other has local proxies. With --keep, a run continues on the same cluster:
 
     python3 -m tests.faults soak --keep --seed 7 --points 1-10
     python3 -m tests.faults soak --keep --seed 7 --points 11-20
@@ -17,26 +17,23 @@ import random
 import shutil
 import time
 from collections.abc import Callable, Collection, Iterator
-from dataclasses import dataclass
+from dataclasses import replace
 from functools import partial
-from pathlib import Path
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import https_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger import read_ledger
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_files import FINAL, LEDGER, load
 from bench.probing import probing
-from bench.tables import source_line, table
 from lab.errors import LabError
 from lab.releases import release
-from lab.settings import Settings
 from lab.shell import say
 from tests.e2e import workload
 from tests.e2e.support import Site
-from tests.faults.reports import report_rows
 from tests.faults.simulation.soak_backups import Backups, lost_writes
 from tests.faults.simulation.soak_lab import LabCluster
 from tests.faults.simulation.soak_rounds import Event, Round
 from tests.faults.simulation.soak_tracker import Tracker
+from tests.faults.support.numbered_steps import NumberedStep
 from tests.model.actions import Play, parse_action
 from tests.model.inventory import LAB_ADDRESSES, OLD_VERSION, VIP_VARIABLE
 from tests.model.recovery import VERIFY
@@ -44,21 +41,15 @@ from tests.model.simulation import PASSED
 from tests.model.topologies import TOPOLOGIES
 
 ROUNDS = range(1, 13)
+# The step that ends every run. It checks the prober's writes since the run has started.
+CLOSING = 99
 WRITES_PER_SECOND = 2.0
-
-
-@dataclass(frozen=True)
-class SoakRow:
-    """A round, or with the number 0, the check of the prober's writes since the campaign was last started."""
-
-    number: int
-    seed: int
-    story: str
-    operations: int = 0
-    faults: int = 0
-    seconds: float = 0.0
-    problem: str = ""
-    installed: str = OLD_VERSION
+WITH_VIP = tuple(LAB_ADDRESSES)
+WITH_PROXIES = tuple(name for name in LAB_ADDRESSES if not name.startswith("lb"))
+SETUP = (
+    "A round passes if the cluster has agreed with the model after each step, and the printed next steps have restored "
+    "the cluster and its application."
+)
 
 
 class Soak:
@@ -109,7 +100,7 @@ class Soak:
         for name in nodes:
             workload.Workload(self.site, name).reach()
 
-    def round(self, number: int, disturb: Callable[[Round], object]) -> tuple[SoakRow, bool]:
+    def round(self, number: int, disturb: Callable[[Round], object]) -> tuple[NumberedStep, bool]:
         """The result, and whether the cluster is healthy again."""
         current, began, failure = Round(self.cluster, self.tracker, self.record), time.monotonic(), ""
         try:
@@ -119,8 +110,9 @@ class Soak:
         except LabError as error:
             failure = str(error)
         problem = "; ".join(filter(None, (*current.divergences, failure)))
-        counts = current.operations, current.faults, time.monotonic() - began
-        return SoakRow(number, self.seed, ", ".join(current.story), *counts, problem), not failure
+        note = f"seed {self.seed}: {current.operations} operations, {current.faults} faults"
+        seconds = round(time.monotonic() - began, 1)
+        return NumberedStep(number, ", ".join(current.story), "", seconds, problem, note), not failure
 
     def _finish(self, last: Round) -> None:
         if (result := last.play(VERIFY)).status != PASSED:
@@ -132,11 +124,10 @@ class Soak:
             return ["--goes-back"]
         return ["--goes-back", "--server", https_url(self.site.settings.node("cp1").address, 6443)]
 
-    def rows(self, numbers: Collection[int]) -> Iterator[SoakRow]:
-        row, is_healthy = self.round(0, lambda _current: None)
-        if row.story or row.problem:
-            yield row
+    def rows(self, numbers: Collection[int]) -> Iterator[NumberedStep]:
+        start, is_healthy = self.round(CLOSING, lambda _current: None)
         if not is_healthy:
+            yield replace(start, name=f"before the first round: {start.name}")
             return
         with probing(self.site.cluster, self.probes, WRITES_PER_SECOND, ("write",), self._prober_options()):
             # The prober continues after a restore only if the snapshot has its objects.
@@ -147,43 +138,19 @@ class Soak:
                 yield row
                 if not is_healthy:
                     return
-            row, _is_healthy = self.round(0, self._finish)
+            row, _is_healthy = self.round(CLOSING, self._finish)
         acks = read_ledger(self.probes / LEDGER)
         discarded, lost = lost_writes(acks, load(self.probes / FINAL), self.backups.discarded)
-        story = f"{row.story}; of {len(acks)} acknowledged writes, restores discarded {discarded} and {lost} were lost"
-        yield SoakRow(0, self.seed, story, problem=row.problem or ("writes were lost" if lost or not acks else ""))
+        note = f"of {len(acks)} acknowledged writes, restores discarded {discarded} and {lost} were lost"
+        problems = [start.problem, row.problem, "writes were lost" if lost or not acks else ""]
+        yield replace(row, problem="; ".join(filter(None, problems)), note=note)
 
 
-def rows(
-    settings: Settings, work: Path, seed: int, only: Collection[int], *, topology: str, reuse: bool
-) -> Iterator[SoakRow]:
+def rows(site: Site, only: Collection[int], *, seed: int, reuse: bool) -> Iterator[NumberedStep]:
     say(f"soak: seed {seed}")
-    machines = [name for name in LAB_ADDRESSES if TOPOLOGIES[topology].vip or not name.startswith("lb")]
-    soak = Soak(Site(settings, machines, work), seed, topology)
+    soak = Soak(site, seed, "vip" if tuple(site.cluster.names) == WITH_VIP else "proxies")
     if reuse and soak.journal.exists():
         soak.resume()
     else:
         soak.install()
-    return soak.rows(only or ROUNDS)
-
-
-def section(data: report_rows.Run, cluster: str = "a real cluster") -> list[str]:
-    """The campaign's section of results/details.md."""
-    runs = data["runs"]
-    cells = [
-        [
-            *(run["seed"], run["number"] or "-", run["story"], f"{run['seconds']:.0f}"),
-            report_rows.verdict(run["problem"], "passed"),
-        ]
-        for run in runs
-    ]
-    return [
-        f"## Random sequences on {cluster}",
-        "",
-        *source_line(data),
-        f"The rounds had {sum(run['operations'] for run in runs)} playbook runs other than `verify` and "
-        f"{sum(run['faults'] for run in runs)} faults. A round passes if the cluster has agreed with the model after "
-        "each step, and the printed next steps have restored the cluster and its application.",
-        "",
-        *table(["seed", "round", "what happened", "s", "result"], cells),
-    ]
+    return soak.rows([number for number in only or ROUNDS if number != CLOSING])

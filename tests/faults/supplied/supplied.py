@@ -18,7 +18,7 @@ from dataclasses import replace
 
 from lab.podman import containers
 from tests.e2e.support import Site
-from tests.faults.reports import report_rows
+from tests.faults.addons.addons import AddonLab
 from tests.faults.supplied import (
     supplied_calico,
     supplied_cert_manager,
@@ -45,10 +45,15 @@ GROUPS: dict[int, Callable[[SuppliedCluster], Steps]] = {
     70: supplied_metrics.opencost_steps,
     80: supplied_falco.steps,
 }
+SETUP = (
+    "1 load balancer, 1 control plane and 2 workers (3 for Rook), with Calico in VXLAN mode unless a step "
+    "says otherwise. The images come from the archives in `ADDON_FILES`."
+)
 
 
 def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[NumberedStep]:
     """Run the steps with these numbers, or all. `reuse` means that the machines are already running."""
+    site = AddonLab(site.settings, site.cluster.names, site.work)
     cluster = SuppliedCluster(site, only, reuse=reuse)
     for step in numbered_steps.run(site, {first: GROUPS[first](cluster) for first in sorted(GROUPS)}, only):
         if cluster.network == FLANNEL:
@@ -56,14 +61,3 @@ def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[Numbered
             yield replace(step, name=f"{step.name} (flannel, workers: {workers})")
         else:
             yield step
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = (
-        "1 load balancer, 1 control plane and 2 workers (3 for Rook), with Calico in VXLAN mode unless a step "
-        "says otherwise. The images come from the archives in `ADDON_FILES`. The times are not a benchmark."
-    )
-    lines = numbered_steps.section("Calico and add-ons from supplied images", setup, data)
-    pending = sorted(GROUPS.keys() - {row["number"] for row in data["runs"]})
-    return lines + ([f"Not run yet: the groups from steps {', '.join(map(str, pending))}.", ""] if pending else [])

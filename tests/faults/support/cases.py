@@ -1,24 +1,21 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Injects faults into a cluster while clients use it, and records what the clients see."""
+"""What several campaigns do: save a run's output, lose a machine, and describe what the clients saw."""
 
 from __future__ import annotations
 
 import json
 import re
 import time
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Sequence
 from pathlib import Path
-from typing import Any
 
-from lab import faults, inventory, nodes, podman
+from lab import faults, inventory, nodes
 from lab.errors import LabError
 from lab.settings import CHECKOUT
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import watched
-from tests.e2e.workload import Workload
+from tests.e2e.upgrading import Watched
 from tests.faults.support.killing import KilledRun
 
 LOGS = Path(CHECKOUT, ".build", "logs")
@@ -26,27 +23,6 @@ BACKUPS = "/var/backups/kubernetes"
 # The delay between losing a machine and running the command, which is refused until the machine's Lease is old enough
 # to consider it dead.
 UNSEEN_SECONDS = 60.0
-
-
-@dataclass
-class FaultCase:
-    """The result of one case.
-
-    asked, failed: the numbers of requests to the workload.
-    gap, share: the API's longest gap and its failure rate.
-    end: the final state of an undisturbed upgrade, which the other cases are compared against.
-    """
-
-    case: str
-    problem: str = ""
-    seconds: float = 0.0
-    gap: float = 0.0
-    share: float = 0.0
-    acknowledged: int = 0
-    asked: int = 0
-    failed: int = 0
-    told: str = ""
-    end: dict[str, Any] = field(default_factory=dict)
 
 
 def slug(name: str) -> str:
@@ -82,36 +58,14 @@ def containers(site: Site) -> dict[str, list[object]]:
     }
 
 
-def case_of(
-    site: Site, workload: Workload, name: str, action: Callable[[Workload], str], *, limits: bool = True
-) -> FaultCase:
-    """Run the action while a client uses the cluster. The action returns its problem, or "".
-
-    With `limits`, API gaps over the limits count as problems. Cases that kill machines turn this off, so that only lost
-    writes count.
-    """
-    began = time.monotonic()
-    with watched(site, workload, slug(name)) as seen:
-        problem = action(workload)
-    seconds = round(time.monotonic() - began, 1)
-    problems = seen.problems if limits else seen.lost
-    return FaultCase(
-        name, "; ".join(filter(None, [problem, *problems])), seconds, seen.api["longest_gap"],
-        seen.api["failed_share"], seen.api["ledger"]["acknowledged"], seen.shop["asked"], len(seen.shop["failed"]),
-    )  # fmt: skip
-
-
-def provide_machines(site: Site, *, reuse: bool) -> None:
-    """Create fresh machines, or give those that the previous campaign has kept this campaign's CPU limit."""
-    if not reuse:
-        site.cluster.recreate()
-        return
-    if (found := sorted(podman.containers(site.settings))) != sorted(site.cluster.names):
-        raise LabError(
-            f"The lab has the machines {found}, but this campaign needs {site.cluster.names}.", "Omit --reuse"
-        )
-    nodes.limit_cpus(site.settings, site.cluster.names)
-    nodes.set_cpu_weight()
+def observed(seen: Watched) -> str:
+    """What the prober and the workload's client saw, for a step's note."""
+    api, shop = seen.api, seen.shop
+    return (
+        f"gap {api['longest_gap']} s; {api['failed_share']:.3%} of the probes failed; "
+        f"{api['ledger']['acknowledged']} writes acknowledged; "
+        f"{len(shop['failed'])} of {shop['asked']} workload requests failed"
+    )
 
 
 def lose(site: Site, name: str) -> None:

@@ -9,15 +9,12 @@ import time
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 
-from lab.releases import RELINKED
 from lab.shell import say
 from tests.e2e.support import Run, Site
-from tests.faults.reports import report_rows
 from tests.faults.support import logged_run, numbered_steps
 from tests.faults.support.cases import LOGS
 from tests.faults.support.cut_points import CutPoint
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 
 class LoggedCampaign:
@@ -61,12 +58,3 @@ class LoggedCampaign:
         end = f"was cut at {cause}" if cause else f"ended with status {run.status}"
         self.progress(f"{playbook} {end} after {time.monotonic() - began:.0f} s")
         return run, cause
-
-
-def section(title: str, setup: str, planned: Sequence[int], data: report_rows.Run) -> list[str]:
-    """A campaign's section of results/details.md, which names the steps without a result."""
-    missing = sorted(set(planned) - {row["number"] for row in data["runs"]})
-    setup += f" Not run yet: steps {', '.join(map(str, missing))}." if missing else ""
-    lines = numbered_steps.section(title, setup, data)
-    usual, own = (f"{KUBE_VERSION} (upgrades: from {version})" for version in (KUBE_VERSION_BEFORE, RELINKED))
-    return [line.replace(usual, own) for line in lines]

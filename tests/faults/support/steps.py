@@ -1,17 +1,14 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Campaigns that run steps in order on the same machines and stop at the first failure."""
+"""A step is a function that returns its problem, or "" if it has passed. It can also report what it measured."""
 
 from __future__ import annotations
 
 import re
-import time
-from collections.abc import Callable, Iterable, Iterator
-from dataclasses import dataclass
+from collections.abc import Callable, Iterable
 from typing import Self
 
-from lab.errors import LabError
 from tests.e2e.support import Run
 
 StepAction = Callable[[], str]
@@ -39,32 +36,16 @@ class Failed(str):
         return failed
 
 
-@dataclass(frozen=True)
-class StepResult:
-    """A step, its duration and its problem ("" if it passed)."""
-
-    name: str
-    seconds: float
-    problem: str
+class Recoverable(Failed):
+    """The problem of a step that failed but left the cluster usable, so that the next steps still run."""
 
 
-def timed(name: str, work: StepAction) -> StepResult:
-    """Run one step. A failed lab command is recorded as the step's problem instead of aborting the report."""
-    began = time.monotonic()
-    try:
-        problem = work()
-    except LabError as exc:
-        problem = str(exc)
-    return StepResult(name, time.monotonic() - began, problem)
-
-
-def run_steps(parts: Iterable[tuple[str, StepAction]]) -> Iterator[StepResult]:
-    """Run the steps, stopping at the first failure."""
-    for name, work in parts:
-        step = timed(name, work)
-        yield step
-        if step.problem:
-            return
+def outcome(problems: Iterable[str], note: str = "", *, is_recoverable: bool = False) -> str:
+    """The result of a step with several checks. Empty problems are ignored."""
+    problem = "; ".join(filter(None, problems))
+    if not problem:
+        return Passed(note)
+    return Recoverable(problem, note) if is_recoverable else Failed(problem, note)
 
 
 def problem_of(run: Run, *, unchanged: bool = False) -> str:

@@ -28,15 +28,12 @@ from tests.faults.first_use.first_use_controller import HOME
 from tests.faults.first_use.first_use_lab import USER
 from tests.faults.first_use.quick_start_lab import QuickStartLab, playbook
 from tests.faults.networking.proxy_lab import require
-from tests.faults.reports import report_rows
-from tests.faults.support import logged_campaign
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.systems import systems_patches as patches
 from tests.faults.systems import systems_vms
 from tests.lanes import KUBE_VERSION
 
 NAME = "systems"
-STEPS = (*range(1, 10), 11, 12, 15, *range(21, 24), 31, 32)
 MACHINES, WITH_WORKER = ("cp1",), ("cp1", "w1")
 PYTHON, NEWEST_ANSIBLE = "3.14", "[core 2.22."
 PROXY_CONFIG = "kube_control_plane_kube_proxy_config"
@@ -49,6 +46,12 @@ USERLAND = {
     "haproxy -v": "version 3.2",
 }
 Action = Callable[[QuickStartLab], None]
+SETUP = (
+    f"Steps 1 to 15 have the controller of `first-use` and its mock upstream, and up to 12 also Python {PYTHON}. "
+    "The machines of steps 1 to 9 run Debian unstable with sudo-rs, Rust coreutils and Debian 13's systemd. They "
+    "are not Ubuntu. kubectl's gaps are measured as in `quick-start`. Steps 21 to 23 use one VM. In steps 31 and "
+    "32, QEMU emulates the arm64 worker."
+)
 
 
 def follow_readme(lab: QuickStartLab, machines: Sequence[str], **settings: object) -> str:
@@ -169,14 +172,3 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     if min(only, default=1) in (*range(2, 10), 12):
         lab.update_collection()
     return lab.rows({**groups(lab), **vm_groups}, only, continues_after=lab.completed)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = (
-        f"Steps 1 to 15 have the controller of `first-use` and its mock upstream, and up to 12 also Python {PYTHON}. "
-        "The machines of steps 1 to 9 run Debian unstable with sudo-rs, Rust coreutils and Debian 13's systemd. They "
-        "are not Ubuntu. kubectl's gaps are measured as in `quick-start`. Steps 21 to 23 use one VM. In steps 31 and "
-        "32, QEMU emulates the arm64 worker."
-    )
-    return logged_campaign.section("Patches and other systems", setup, STEPS, data)

@@ -18,13 +18,12 @@ import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.os_release import debian_upgrade
 from bench.probing import ASKED, RATE, probing, report
-from lab import debian_mirror
+from lab import debian_mirror, faults
 from lab.podman import inside
+from lab.shell import wait_for
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY
-from tests.faults.install.colocated import balance_on_control_planes
 from tests.faults.operations.operations_reboot import BOOTS, cordoned, leftovers, on_each, prepare
-from tests.faults.reports import report_rows
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep
@@ -32,6 +31,8 @@ from tests.faults.support.steps import Failed, Passed, problem_of
 
 CONTROL_PLANES, WORKER = ("cp1", "cp2", "cp3"), "w1"
 MACHINES = (*CONTROL_PLANES, WORKER)
+# The default for load balancers on the control planes.
+VIP_PORT = 8443
 GAP_SECONDS, MINUTES = 1.0, 60
 TASKS = Path(__file__).with_name("debian_13_tasks.yml")
 MIRROR = f"file:{debian_mirror.PLACE}"
@@ -65,13 +66,14 @@ sysctl -n net.ipv4.tcp_keepalive_time
 dpkg --audit
 ls /var/lib/lab-killed {debian_upgrade.FOLDER} 2>/dev/null || true
 """
+SETUP = "3 control planes that are also the load balancers, and 1 worker. Containers have no kernel to upgrade."
 
 
 def install(site: Site) -> str:
     site.cluster.recreate("bookworm")
     hosts = site.inventory / "hosts.yml"
     content = yaml.safe_load(hosts.read_text(encoding="utf-8"))
-    balance_on_control_planes(content["all"]["children"])
+    content["all"]["children"]["kube_lb"] = {"children": {"kube_control_plane": None}}
     # Without the recommended ansible.cfg, Ansible discovers /usr/bin/python3.11.
     content["all"]["vars"]["ansible_python_interpreter"] = "auto_silent"
     hosts.write_text(yaml.safe_dump(content, sort_keys=False), encoding="utf-8")
@@ -151,18 +153,25 @@ def converged(site: Site) -> str:
     return "; ".join(filter(None, problems))
 
 
+def take_over(site: Site) -> str:
+    first = site.cluster.vip_holders(CONTROL_PLANES)
+    if len(first) != 1:
+        return f"the VIP is on {first}"
+    faults.kill(site.settings, first)
+    wait_for("another machine at the VIP", lambda: site.cluster.vip_answers(VIP_PORT, 0.3), 30, pause=0.1)
+    second = site.cluster.vip_holders(CONTROL_PLANES)
+    faults.start(site.settings, first)
+    return "" if len(second) == 1 and second != first else f"the VIP is on {second}"
+
+
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     site.minutes = MINUTES
-    steps = [
+    steps: numbered_steps.Steps = [
         ("`site` installs the cluster on Debian 12", partial(install, site)),
         ("`maintain` restarts services, fails on a control plane and resumes", partial(probed, site, maintain)),
         ("`reboot` upgrades to Debian 13, fails on the worker and resumes", partial(probed, site, upgrade)),
         ("`site` then changes only the interval of keepalived's check", partial(probed, site, converged)),
+        ("the machine with the VIP loses power, and another one responds", partial(take_over, site)),
+        ("`verify` passes once it is back", lambda: problem_of(play(site, "verify", "verify"))),
     ]
     return numbered_steps.run(site, {1: steps}, only)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = "3 control planes that are also the load balancers, and 1 worker. Containers have no kernel to upgrade."
-    return numbered_steps.section("Custom maintenance, and Debian 12 to 13", setup, data)

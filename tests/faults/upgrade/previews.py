@@ -5,26 +5,31 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 
 from lab.releases import RELEASES
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY
 from tests.faults.install.reset import CONFIRM, RESET
 from tests.faults.recovery.restore import CLUSTER
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import newest_backup, save_output
-from tests.faults.support.steps import StepResult, problem_of, run_steps
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import problem_of
 from tests.faults.upgrade.upgrades import UPGRADE
 from tests.lanes import KUBE_VERSION
 
 MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
 PLANES = MACHINES[1:4]
-CPUS = 0.0
 PREVIEW = next(version for version in RELEASES if "-" in version)
 # The backup's files and their names on the controller.
 FILES = {"db": "snapshot.db", "pki.tar.gz": "pki.tar.gz"}
 KEPT, LOST = "before-the-backup", "after-the-upgrade"
 VERSIONS = "jsonpath={.items[*].status.nodeInfo.kubeletVersion}"
+SETUP = (
+    "1 load balancer, 3 control planes and 1 worker. Kubernetes cannot be downgraded, so the rollback restores a "
+    "backup onto wiped machines."
+)
 
 
 class PreviewCampaign:
@@ -41,6 +46,7 @@ class PreviewCampaign:
         self.site.kubectl("create", "configmap", name)
 
     def begin(self) -> str:
+        self.site.cluster.recreate()
         problem = problem_of(self.play("site", "site.yml"))
         return problem or self.back_up()
 
@@ -87,16 +93,16 @@ class PreviewCampaign:
             problem = f"not the objects of the backup: {objects.split()}"
         return problem
 
-    def steps(self) -> Iterator[StepResult]:
-        """Run the steps, stopping at the first failure."""
-        self.site.cluster.recreate()
-        yield from run_steps(
-            (
-                (f"`site` with {KUBE_VERSION}, `backup_etcd`", self.begin),
-                (f"`upgrade` to {PREVIEW}", self.upgrade),
-                ("`site`: nothing changes", lambda: self.unchanged("preview")),
-                ("`reset` of all machines", self.clean),
-                (f"`restore_cluster` with {KUBE_VERSION}", self.go_back),
-                ("`site`: nothing changes", lambda: self.unchanged("end")),
-            )
+    def steps(self) -> Steps:
+        return (
+            (f"`site` with {KUBE_VERSION}, `backup_etcd`", self.begin),
+            (f"`upgrade` to {PREVIEW}", self.upgrade),
+            ("`site`: nothing changes", lambda: self.unchanged("preview")),
+            ("`reset` of all machines", self.clean),
+            (f"`restore_cluster` with {KUBE_VERSION}", self.go_back),
+            ("`site`: nothing changes", lambda: self.unchanged("end")),
         )
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    return numbered_steps.run(site, {1: PreviewCampaign(site).steps()}, only)

@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import json
 import os
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
+from dataclasses import replace
 from pathlib import Path
 
 from bench.stats import restarted
@@ -15,24 +16,34 @@ from lab import inventory, nodes
 from lab.settings import CHECKOUT
 from lab.shell import output
 from tests.e2e.support import MINUTES, PLAYBOOK, Run, Site, first_errors, run_in_time
+from tests.e2e.upgrading import members
+from tests.faults.recovery.restore import SNAPSHOT, RestoreCampaign
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import lose, newest_backup, save_output, save_text
-from tests.faults.support.steps import StepResult, problem_of, refused, run_steps
-from tests.faults.upgrade.lifecycle import LifecycleCampaign
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import (
+    problem_of,
+    refused,
+)
 from tests.lanes import KUBE_VERSION_BEFORE
 
 MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
 PLANES = MACHINES[1:4]
-CPUS = 0.0
+KEPT, LOST = "before-the-backup", "after-the-backup"
 RELEASE = "b23d1f26"
 # Older than the default, as it would be after updating the collection.
 VERSION = KUBE_VERSION_BEFORE
+SETUP = (
+    "1 load balancer, 3 control planes and 1 worker. The inventory has no `kube_version`, and the cluster is older "
+    "than the default. After each run, every kubelet and API server must still have the original version. Restarts "
+    "are found by comparing the process IDs and start times of all services."
+)
 
 
 class ReleasedCampaign:
     def __init__(self, site: Site) -> None:
         self.site = site
         site.version = ""
-        self.lifecycle = LifecycleCampaign(site)
 
     def play(self, playbook: str, *variables: str) -> Run:
         words = (word for variable in variables for word in ("-e", variable))
@@ -63,6 +74,7 @@ class ReleasedCampaign:
         return (first_errors(done.stdout) or f"status {done.returncode}") if done.returncode else ""
 
     def build(self) -> str:
+        self.site.cluster.recreate()
         archive = self.site.work / "released.tar"
         self.checkout.mkdir(parents=True)
         output(["git", "-C", CHECKOUT, "archive", "--output", archive, RELEASE])
@@ -70,7 +82,20 @@ class ReleasedCampaign:
         return self.play_released("site", "-e", f"kube_version={VERSION}")
 
     def back_up(self) -> str:
-        return self.lifecycle.back_up(lambda: self.play_released("backup_etcd"))
+        self.site.kubectl("create", "secret", "generic", KEPT, "--from-literal=a=b")
+        problem = self.play_released("backup_etcd")
+        self.site.kubectl("create", "secret", "generic", LOST, "--from-literal=a=b")
+        return problem
+
+    def restore_etcd(self) -> str:
+        host, path = newest_backup(self.site, PLANES, "db")
+        self.site.on(host, "install", "-D", "-m", "0600", path, SNAPSHOT)
+        etcd = RestoreCampaign(self.site)
+        run = self.play("restore_etcd", f"snapshot={SNAPSHOT}", etcd.acknowledgement("released"))
+        if problem := run.problem() or etcd.same_hash():
+            return problem
+        found = self.site.kubectl("get", "secrets", "-o", "name").split()
+        return "" if found == [f"secret/{KEPT}"] else f"not the objects of the backup: {found}"
 
     def restarts_nothing(self) -> str:
         """The first `site` may write files, but must restart no process. The second must change nothing."""
@@ -94,8 +119,13 @@ class ReleasedCampaign:
         return "" if found == [f"v{VERSION}"] * (len(MACHINES[1:]) + len(PLANES)) else f"versions: {found}"
 
     def replace(self) -> str:
+        before = members(self.site)
         lose(self.site, "cp1")
-        return self.keeps_version("replace_node", "nodes=cp1")
+        if problem := self.keeps_version("replace_node", "nodes=cp1"):
+            return problem
+        after = members(self.site)
+        new = [name for name in after if after[name] != before.get(name)]
+        return "" if set(after) == set(before) and new == ["cp1"] else f"members: {after}, before: {before}"
 
     def restore(self) -> str:
         if problem := self.play("backup_etcd").problem():
@@ -116,19 +146,20 @@ class ReleasedCampaign:
         manifest.rename(files["json"])
         return self.keeps_version("restore_cluster", *given, confirmation)
 
-    def steps(self) -> Iterator[StepResult]:
-        """Run the steps, stopping at the first failure."""
-        self.site.cluster.recreate()
+    def steps(self) -> Steps:
         asks = ("upgrade needs a target version", f"the cluster runs {VERSION}")
-        yield from run_steps(
-            (
-                (f"`site` of {RELEASE} with `-e kube_version={VERSION}`", self.build),
-                (f"`backup_etcd` of {RELEASE}", self.back_up),
-                ("`upgrade` asks for a target and changes nothing", lambda: refused(self.play("upgrade"), *asks)),
-                ("`site` restarts no process, and then changes nothing", self.restarts_nothing),
-                (f"`restore_etcd` of the backup of {RELEASE}", self.lifecycle.restore),
-                ("`replace_node` for a lost cp1", self.replace),
-                ("`verify`", lambda: self.keeps_version("verify")),
-                ("`backup_etcd`, then `restore_cluster` after the loss of all control planes", self.restore),
-            )
+        return (
+            (f"`site` of {RELEASE} with `-e kube_version={VERSION}`", self.build),
+            (f"`backup_etcd` of {RELEASE}", self.back_up),
+            ("`upgrade` asks for a target and changes nothing", lambda: refused(self.play("upgrade"), *asks)),
+            ("`site` restarts no process, and then changes nothing", self.restarts_nothing),
+            (f"`restore_etcd` of the backup of {RELEASE}", self.restore_etcd),
+            ("`replace_node` for a lost cp1", self.replace),
+            ("`verify`", lambda: self.keeps_version("verify")),
+            ("`backup_etcd`, then `restore_cluster` after the loss of all control planes", self.restore),
         )
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    for row in numbered_steps.run(site, {1: ReleasedCampaign(site).steps()}, only):
+        yield replace(row, kubernetes=VERSION)

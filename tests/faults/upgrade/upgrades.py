@@ -11,18 +11,22 @@ from __future__ import annotations
 import json
 import threading
 import time
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
+from collections.abc import Callable, Collection, Iterator, Sequence
+from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
-from typing import Any
 
 from lab import faults
+from lab.errors import LabError
 from lab.releases import release
 from tests.e2e.support import Run, Site
-from tests.e2e.upgrading import GENTLY, state
+from tests.e2e.upgrading import GENTLY, state, watched
 from tests.e2e.workload import NAME, Workload
-from tests.faults.support.cases import FaultCase, case_of, save_output
+from tests.faults.support import numbered_steps
+from tests.faults.support.cases import observed, save_output
 from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import StepAction, outcome
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
@@ -64,95 +68,80 @@ WORKERS = (
     Point("the second worker settles", SETTLE, 1, 2),
     Point("the add-ons are upgraded", r"TASK .*addons \| Upgrade CoreDNS", 1),
 )
+SETUP = (
+    "2 load balancers, 3 control planes and 2 workers, each limited to one core. Four clients read or write ten times "
+    "a second through the VIP, and another calls a Deployment with a budget. A gap is the longest time in which one "
+    "of the four had no success. A killed or stopped upgrade must end with the versions, manifests, backends, cordons "
+    "and add-ons of the undisturbed one."
+)
 
 
 @dataclass
 class UpgradeCampaign:
     site: Site
-    undisturbed: dict[str, Any] = field(default_factory=dict)
 
-    def build(self) -> Workload:
+    @property
+    def undisturbed(self) -> Path:
+        """The file with the final state of the undisturbed upgrade. It outlives the cluster."""
+        return self.site.cluster.work / f"undisturbed-upgrade-{KUBE_VERSION}.json"
+
+    def build(self) -> str:
         """Install a cluster of the previous version, with a workload."""
         self.site.cluster.recreate()
         self.site.version = KUBE_VERSION_BEFORE
-        run = self.site.play("site.yml")
-        if run.status:
-            raise RuntimeError(f"site failed: {run.problem()}")
-        workload = Workload(self.site)
-        workload.start(IMAGE)
-        self.site.version = KUBE_VERSION
-        return workload
+        if problem := self.site.play("site.yml").problem():
+            return problem
+        Workload(self.site).start(IMAGE)
+        return ""
 
     def run(self, *arguments: str) -> Run:
         """Run the upgrade."""
         return self.site.play(UPGRADE, *GENTLY, *arguments)
 
-    def watched(
-        self, name: str, action: Callable[[Workload], str], workload: Workload | None = None, *, limits: bool = True
-    ) -> FaultCase:
-        """Run the action while clients use the cluster, building a new one if no workload is given.
-
-        The action returns its problem. With `limits`, API gaps over the limits count as problems. Cases that kill runs
-        or machines turn this off.
-        """
-        return case_of(self.site, workload or self.build(), name, action, limits=limits)
-
-    def alone(self) -> Iterator[FaultCase]:
-        """Measure an idle cluster, then upgrade it."""
-        workload = self.build()
-
-        def rest(_workload: Workload) -> str:
+    def rest(self) -> str:
+        with watched(self.site, Workload(self.site), "idle") as seen:
             time.sleep(REST)
-            return ""
+        return outcome(seen.problems, observed(seen), is_recoverable=True)
 
-        yield self.watched(f"nothing, for {REST:.0f} s", rest, workload)
-        yield self.whole(workload)
-
-    def whole(self, workload: Workload | None = None) -> FaultCase:
+    def whole(self) -> str:
         """Upgrade, then run again; the second run must change nothing."""
-
-        def act(_workload: Workload) -> str:
+        self.site.version = KUBE_VERSION
+        self.undisturbed.unlink(missing_ok=True)
+        with watched(self.site, Workload(self.site), "upgrade") as seen:
             run = self.run()
             save_output("upgrade-whole", run)
-            self.undisturbed = state(self.site)
-            return run.problem()
-
-        case = self.watched("an undisturbed upgrade", act, workload)
-        case.end = self.undisturbed
-        before = self.site.cluster.processes()
+            end = state(self.site)
+        if run.status:
+            return outcome([run.problem(), *seen.problems], observed(seen))
+        self.undisturbed.write_text(json.dumps(end), encoding="utf-8")
+        problems, before = seen.problems, self.site.cluster.processes()
         again = self.run()
         if again.problem() or again.changed() or self.site.cluster.processes() != before:
-            case.problem += f"; the second run: {again.problem() or again.changed() or 'processes were restarted'}"
-        return case
+            problems.append(f"the second run: {again.problem() or again.changed() or 'processes were restarted'}")
+        return outcome(problems, observed(seen), is_recoverable=True)
 
-    def killed(self) -> Iterator[FaultCase]:
-        """Kill one upgrade at every point, resuming with the same command each time."""
-        reached: list[FaultCase] = []
-
-        def act(_workload: Workload) -> str:
-            reached.extend(map(self.kill, POINTS))
+    def disturbed(self, name: str, disturbances: Sequence[StepAction]) -> str:
+        """Disturb one upgrade again and again, then finish it. Gaps have no limit, but no write may be lost."""
+        if not self.undisturbed.exists():
+            raise LabError("There is no undisturbed upgrade to compare with.", "Run steps 1 to 3 first")
+        self.site.version = KUBE_VERSION
+        with watched(self.site, Workload(self.site), f"upgrade-{name}") as seen:
+            problems = [disturb() for disturb in disturbances]
             run = self.run()
-            save_output("upgrade-killed", run)
-            return run.problem() or self.differs()
+            save_output(f"upgrade-{name}", run)
+            problems.append(run.problem() or self.differs())
+        return outcome([*problems, *seen.lost], observed(seen), is_recoverable=True)
 
-        whole = self.watched(f"the upgrade that was killed {len(POINTS)} times", act, limits=False)
-        yield from reached
-        yield whole
-
-    def kill(self, point: Point) -> FaultCase:
+    def kill(self, point: Point) -> str:
         """Resume the upgrade and kill it at this point."""
-        began = time.monotonic()
-        problem = (
-            ""
-            if kill_at(self.site, UPGRADE, point).reached
-            else "the run ended before this point, so nothing was tested"
-        )
-        return FaultCase(f"killed while {point.name}", problem, round(time.monotonic() - began, 1))
+        is_reached = kill_at(self.site, UPGRADE, point).reached
+        return "" if is_reached else f"the run ended before this point, so nothing was tested: {point.name}"
 
     def differs(self) -> str:
         """How the final state differs from that of an undisturbed upgrade."""
         found = json.loads(json.dumps(state(self.site)))
-        parts = [part for part, value in self.undisturbed.items() if found[part] != value]
+        expected = json.loads(self.undisturbed.read_text(encoding="utf-8"))
+        parts = [part for part, value in expected.items() if found[part] != value]
         return f"the final state differs in {', '.join(parts)}" if parts else ""
 
     def away_before(self) -> str:
@@ -165,7 +154,7 @@ class UpgradeCampaign:
         run = self.run()
         save_output("upgrade-away-before", run)
         words = " ".join(run.text.split())
-        wrong = [] if run.status else ["it was not refused"]
+        wrong = [] if run.status else ["the upgrade was not refused without cp2"]
         if "of 3 voters healthy, quorum 2" not in words:
             wrong.append("the message lacks the numbers of etcd members")
         if run.changed():
@@ -205,11 +194,12 @@ class UpgradeCampaign:
         self.wait_ready("cp3")
         return "; ".join(wrong)
 
-    def blocked(self, workload: Workload) -> str:
+    def blocked(self) -> str:
         """Make a PodDisruptionBudget block a drain. The run must fail, name the budget and uncordon the node.
 
         The budget is changed right after the plan. It takes effect while the last control plane is being upgraded.
         """
+        workload = Workload(self.site)
         order = self.once('"event": "started"', lambda: workload.start(IMAGE, budget=2))
         run = self.run("-e", "drain_seconds=10")
         order.set()
@@ -223,28 +213,20 @@ class UpgradeCampaign:
         workload.start(IMAGE)
         return "; ".join(wrong)
 
-    def stopped(self) -> Iterator[FaultCase]:
-        """One upgrade that is refused, stops, is blocked, is killed in its second half, and must still succeed."""
-        found: list[FaultCase] = []
-
-        def step(name: str, action: Callable[[], str]) -> None:
-            began = time.monotonic()
-            problem = action()
-            found.append(FaultCase(name, problem, round(time.monotonic() - began, 1)))
-
-        def act(workload: Workload) -> str:
-            step("a control plane is away before the run: refused with the arithmetic", self.away_before)
-            step("a control plane dies in the middle: stops, says what is left", self.away_in_the_middle)
-            found.append(self.kill(LAST_CONTROL_PLANE))
-            step("a budget begins to block in the middle: named, uncordoned", lambda: self.blocked(workload))
-            found.extend(map(self.kill, WORKERS))
-            run = self.run()
-            save_output("upgrade-stopped", run)
-            return run.problem() or self.differs()
-
-        whole = self.watched("the upgrade that was stopped three times and killed four times", act, limits=False)
-        yield from found
-        yield whole
+    def groups(self) -> dict[int, Steps]:
+        install = (f"`site` installs {KUBE_VERSION_BEFORE}", self.build)
+        kills = [partial(self.kill, point) for point in POINTS]
+        stops: list[StepAction] = [self.away_before, self.away_in_the_middle, partial(self.kill, LAST_CONTROL_PLANE)]
+        stops += [self.blocked, *(partial(self.kill, point) for point in WORKERS)]
+        stopped = (
+            "`upgrade` is refused without a control plane, stops when one dies, names a budget that starts to block, "
+            "is killed four times, and finishes"
+        )
+        return {
+            1: [install, (f"idle for {REST:.0f} s", self.rest), ("`upgrade`, and a second run", self.whole)],
+            11: [install, (f"`upgrade` is killed {len(kills)} times", partial(self.disturbed, "killed", kills))],
+            21: [install, (stopped, partial(self.disturbed, "stopped", stops))],
+        }
 
     def wait_ready(self, node: str) -> None:
         """Wait until the node is Ready, and long enough for every load balancer to use its API server again."""
@@ -255,3 +237,7 @@ class UpgradeCampaign:
                 time.sleep(15)
                 return
             time.sleep(2)
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    return numbered_steps.run(site, UpgradeCampaign(site).groups(), only)

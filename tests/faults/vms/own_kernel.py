@@ -26,10 +26,9 @@ from lab.podman import containers
 from lab.releases import release
 from lab.settings import CHECKOUT
 from lab.shell import run
+from tests.e2e.support import Site
 from tests.faults.install.reset import LEFT_SCRIPT
 from tests.faults.operations.operations_reboot import RATE
-from tests.faults.reports import report_rows
-from tests.faults.support import logged_campaign
 from tests.faults.support.cut_points import (
     CONTAINERD,
     DOWNTIME,
@@ -96,6 +95,12 @@ conntrack -D -p udp -d 127.0.0.1 >/dev/null 2>&1 || true
 """
 # The check of each rule, and words of its finding.
 RULES = {"clock": ("clocks", ""), "swap": ("memory", "swap is on"), "conntrack": ("kernel", "conntrack table")}
+SETUP = (
+    "Steps 1 to 7 have one control plane and one worker in VMs. In steps 10 to 12, one control plane is a VM, and "
+    "the other two, the worker and the load balancer are containers. From step 20 on, two VMs enforce Debian's "
+    "SELinux policy with the manual's module, which makes containerd and the kubelet permissive. The control "
+    "plane is also the load balancer."
+)
 
 
 def fired(rows: Sequence[Mapping[str, Any]]) -> dict[str, str]:
@@ -292,19 +297,7 @@ class OwnKernel:
             ],
         }
 
-    def rows(self, only: Collection[int]) -> Iterator[NumberedStep]:
-        return self.cluster.rows(self.groups(), only)
 
-
-STEPS = (*range(1, 8), 10, 11, 12, 20, 21)
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    setup = (
-        "Steps 1 to 7 have one control plane and one worker in VMs. In steps 10 to 12, one control plane is a VM, and "
-        "the other two, the worker and the load balancer are containers. From step 20 on, two VMs enforce Debian's "
-        "SELinux policy with the manual's module, which makes containerd and the kubelet permissive. The control "
-        "plane is also the load balancer."
-    )
-    return logged_campaign.section("Machines with their own kernel", setup, STEPS, data)
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    cluster = VmCluster(site.settings, site.work, NAME)
+    return cluster.rows(OwnKernel(cluster).groups(), only)

@@ -25,10 +25,9 @@ from functools import partial
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.host_lock_file import LOCK_FILE
 from lab import faults
 from lab.errors import LabError
-from tests.e2e.support import Run
-from tests.faults.reports import report_rows
+from tests.e2e.support import Run, Site
 from tests.faults.runs.anywhere import LOCKED, last_task
-from tests.faults.support import cut_points, logged_campaign
+from tests.faults.support import cut_points
 from tests.faults.support.cut_points import BACKUPS, PKI, PLANE, Awaited, CutPoint, Operation, Window
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Failed, Passed, StepAction, problem_of
@@ -61,6 +60,13 @@ def is_intact(manifest):
 print(json.dumps({path.stem: is_intact(path) for path in pathlib.Path(sys.argv[1]).glob("etcd-*.json")}))
 """
 ATTEMPTS, RETRY_SECONDS = 3, 20
+SETUP = (
+    "One control plane and one worker in VMs, installed from the mock upstream's packages by a sudo user. From "
+    "step 80 on, the VM is the third control plane of a cluster of containers, installed from the bundle. A cut "
+    f"loses the page cache, and the kernels delay their writeback by {WRITEBACK_MINUTES} minutes. The rerun after "
+    "a cut is the next step. No acknowledged write or finished backup may be lost, and only `rotate_ca` may change "
+    "a CA."
+)
 
 
 def is_refusal(run: Run) -> bool:
@@ -257,21 +263,7 @@ class PowerCuts:
             ],
         }
 
-    def rows(self, only: Collection[int]) -> Iterator[NumberedStep]:
-        return self.cluster.rows(self.groups(), only)
 
-
-STEPS = (*range(1, 13), 20, 21, 30, 31, 40, 41, 50, 51, *range(60, 64), 70, 71, 72, *range(80, 84))
-
-
-def section(data: report_rows.Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    cuts = sum(row["name"].startswith("cut ") and not row["problem"] for row in data["runs"])
-    setup = (
-        "One control plane and one worker in VMs, installed from the mock upstream's packages by a sudo user. From "
-        "step 80 on, the VM is the third control plane of a cluster of containers, installed from the bundle. A cut "
-        f"loses the page cache, and the kernels delay their writeback by {WRITEBACK_MINUTES} minutes. The rerun after "
-        "a cut is the next step. No acknowledged write or finished backup may be lost, and only `rotate_ca` may change "
-        f"a CA. Cuts that passed: {cuts}."
-    )
-    return logged_campaign.section("Power cuts", setup, STEPS, data)
+def rows(site: Site, only: Collection[int], *, seed: int) -> Iterator[NumberedStep]:
+    cluster = VmCluster(site.settings, site.work, NAME)
+    return cluster.rows(PowerCuts(cluster, seed).groups(), only)

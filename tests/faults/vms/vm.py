@@ -6,8 +6,8 @@
 The campaign can use a running lab, and can resume at any step:
 
     make lab
-    FAULTS_LAB_NAME=lab python3 -m tests.faults vm --keep
-    FAULTS_LAB_NAME=lab python3 -m tests.faults vm --keep --points 5-7
+    FAULTS_LAB_NAME=lab python3 -m tests.faults own-kernel --keep --points 101-107
+    FAULTS_LAB_NAME=lab python3 -m tests.faults own-kernel --keep --points 105-107
 """
 
 from __future__ import annotations
@@ -15,12 +15,11 @@ from __future__ import annotations
 import json
 import shutil
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import is_ready
-from bench.tables import source_line, table
 from lab import inventory, nodes, vm
 from lab.errors import LabError
 from lab.podman import containers
@@ -28,9 +27,10 @@ from lab.settings import CHECKOUT
 from lab.shell import wait_for
 from tests.e2e.support import Site
 from tests.faults.install.reset import LEFT_SCRIPT
-from tests.faults.reports.report_rows import Run, numbered, verdict
+from tests.faults.support import numbered_steps
 from tests.faults.support.cases import save_output
-from tests.faults.support.steps import StepAction, problem_of, timed
+from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import outcome, problem_of
 
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
 NODE = "w3"
@@ -67,17 +67,7 @@ JOINED = {
     "containerd open files": "1048576",
     "kubelet oom score": "-999",
 }
-
-
-@dataclass(frozen=True)
-class VmStep:
-    """A step's result. machine: the VM's kernel and how it runs, if the step has read them."""
-
-    number: int
-    name: str
-    seconds: float
-    problem: str
-    machine: str
+SETUP = "A Debian 13 VM joins a cluster of 2 load balancers, 3 control planes and 2 workers, which are containers."
 
 
 class MadeLab(Site):
@@ -96,25 +86,12 @@ def differences(facts: Mapping[str, str], expected: Mapping[str, str]) -> str:
 
 @dataclass
 class VmCampaign:
-    """The VM campaign. `only` selects steps by number (empty means all); `reuse` means the lab is already running."""
+    """reuse: the lab is already running."""
 
     site: Site
-    only: Collection[int] = ()
-    reuse: bool = False
-    machine: str = field(default="", init=False)
+    reuse: bool
 
-    def steps(self) -> Iterator[VmStep]:
-        """Run the steps, stopping at the first failure."""
-        self.site.admin, self.site.minutes = "cp1", MINUTES
-        for number, (name, action) in enumerate(self.actions(), 1):
-            if self.only and number not in self.only:
-                continue
-            result = timed(name, action)
-            yield VmStep(number, name, result.seconds, result.problem, self.machine)
-            if result.problem:
-                return
-
-    def actions(self) -> list[tuple[str, StepAction]]:
+    def steps(self) -> Steps:
         return [
             ("the container nodes are Ready", self.cluster),
             ("a VM is running, with cgroup v2, active swap and no Kubernetes modules loaded", self.boot),
@@ -134,9 +111,7 @@ class VmCampaign:
         return self.site.on(NODE, "sh", "-c", script)
 
     def facts(self) -> dict[str, str]:
-        found = dict(line.split("=", 1) for line in self.shell(FACTS_SCRIPT).splitlines())
-        self.machine = f"Linux {found['kernel']}, {containers(self.site.settings)[NODE].vm}"
-        return found
+        return dict(line.split("=", 1) for line in self.shell(FACTS_SCRIPT).splitlines())
 
     def nodes(self) -> dict[str, dict[str, Any]]:
         listed = json.loads(self.site.kubectl("get", "nodes", "-o", "json"))["items"]
@@ -159,7 +134,10 @@ class VmCampaign:
     def boot(self) -> str:
         nodes.up(self.site.settings, [NODE], vms=[NODE])
         inventory.write(self.site.settings, self.site.inventory)
-        return differences(self.facts(), FRESH)
+        facts = self.facts()
+        return outcome(
+            [differences(facts, FRESH)], f"Linux {facts['kernel']}, {containers(self.site.settings)[NODE].vm}"
+        )
 
     def join(self) -> str:
         if problem := self.play("add", "add_nodes", "-e", f"nodes={NODE}"):
@@ -200,17 +178,7 @@ class VmCampaign:
         return "its Node still exists" if NODE in self.nodes() else self.leftovers()
 
 
-def section(data: Run) -> list[str]:
-    """The campaign's section of results/details.md."""
-    runs = numbered(data)
-    machine = next((run["machine"] for run in runs if run["machine"]), "not booted")
-    rows = [[run["number"], run["name"], f"{run['seconds']:.0f}", verdict(run["problem"], "passed")] for run in runs]
-    return [
-        "## A worker on a real kernel",
-        "",
-        *source_line(data),
-        f"A Debian 13 VM ({machine}) joins a lab cluster whose other nodes are containers. Every playbook ends "
-        "with `verify`. The times are not a benchmark: a step skips what an earlier attempt has done.",
-        "",
-        *table(["step", "what", "s", "result"], rows),
-    ]
+def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[NumberedStep]:
+    lab = MadeLab(site.settings, MACHINES, site.work)
+    lab.admin, lab.minutes = "cp1", MINUTES
+    return numbered_steps.run(lab, {1: VmCampaign(lab, reuse).steps()}, only)

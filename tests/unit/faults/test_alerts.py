@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import subprocess
 from collections import Counter
-from dataclasses import asdict
 from pathlib import Path
 from typing import Any
 
@@ -26,7 +25,6 @@ from tests.faults.monitoring.alert_faults import (
     WITH_PROXIES,
     AlertFault,
 )
-from tests.faults.reports import report_alerts
 from tests.monitoring.rules import ALERTS
 
 SCRIPTS = {
@@ -101,6 +99,7 @@ def campaign(
 
     monkeypatch.setattr(made, "monitor", monitor)
     monkeypatch.setattr(made, "shell", shell)
+    monkeypatch.setattr(made, "install", lambda _version: "")
     for name in ("POLL_SECONDS", "LATE_SECONDS", "WELL_SECONDS"):
         monkeypatch.setattr(alerts, name, 0.0)
     monkeypatch.setattr(alerts, "waiting_times", lambda: {"MachineDown": 30 if fires else 0, "ApiErrors": 0})
@@ -109,9 +108,11 @@ def campaign(
 
 def test_a_fault_is_measured_and_mended(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     made, done = campaign(monkeypatch, tmp_path)
-    row = made.fault(FAULT)
-    assert list(row.fired) == ["MachineDown"]
-    assert (row.also, row.problem) == (["ApiErrors"], "")
+    result = made.fault(FAULT)
+    assert (result, result.note) == (
+        "",
+        "MachineDown (5m, here 30 s) after 0 s; healthy after 0 s; also fired: ApiErrors",
+    )
     metrics = "w1 quorum-kubeadm-host-metrics"
     assert [sorted(done[:2]), done[2], sorted(done[3:5]), done[5]] == [
         ["w1 cause", "w2 cause"], metrics, ["w1 fix", "w2 fix"], metrics,
@@ -122,16 +123,15 @@ def test_an_alert_that_does_not_fire_is_a_problem_and_the_fault_is_mended(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     made, done = campaign(monkeypatch, tmp_path, fires=False)
-    assert made.fault(FAULT).problem == "MachineDown did not fire"
+    assert made.fault(FAULT) == "MachineDown did not fire"
     assert "w1 fix" in done
 
 
 def test_a_cluster_that_stays_unwell_ends_the_campaign(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     made, _done = campaign(monkeypatch, tmp_path)
     monkeypatch.setattr(made.monitor, "targets_down", lambda: ["kube-api cp1: refused"])
-    monkeypatch.setattr(made, "build", lambda: alerts.AlertRow(""))
-    monkeypatch.setattr(made, "only", {1, 7, 8})
-    rows = list(made.rows())
+    monkeypatch.setattr(made, "settle", str)
+    rows = list(made.rows({7, 8}))
     assert [row.number for row in rows] == [1, 7]
     assert "kube-api cp1: refused" in rows[1].problem
     with pytest.raises(LabError):
@@ -140,36 +140,45 @@ def test_a_cluster_that_stays_unwell_ends_the_campaign(monkeypatch: pytest.Monke
 
 def test_no_fault_is_caused_without_a_cluster(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     made, done = campaign(monkeypatch, tmp_path)
-    monkeypatch.setattr(made, "build", lambda: alerts.AlertRow("", problem="no samples"))
-    assert [(row.number, row.problem) for row in made.rows()] == [(1, "no samples")]
+    monkeypatch.setattr(made, "settle", lambda: "no samples")
+    assert [(row.number, row.problem) for row in made.rows(())] == [(1, "no samples")]
     assert done == []
 
 
 def test_a_kept_cluster_replaces_no_row(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     made, _done = campaign(monkeypatch, tmp_path)
-    monkeypatch.setattr(made, "built", True)
-    monkeypatch.setattr(made, "only", {2})
-    monkeypatch.setattr(made, "queries", lambda: alerts.AlertRow(""))
-    monkeypatch.setattr(made, "build", lambda: alerts.AlertRow(""))
-    assert [row.number for row in made.rows()] == [2]
-    monkeypatch.setattr(made, "build", lambda: alerts.AlertRow("", problem="no samples"))
-    with pytest.raises(LabError, match="kept is not well: no samples"):
-        next(made.rows())
+    monkeypatch.setattr(made, "queries", str)
+    monkeypatch.setattr(made, "settle", str)
+    assert [row.number for row in made.rows({2}, reuse=True)] == [2]
+    monkeypatch.setattr(made, "settle", lambda: "no samples")
+    with pytest.raises(LabError, match="kept is not healthy: no samples"):
+        made.rows({2}, reuse=True)
 
 
-def test_single_rows_can_be_run(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_selected_steps_get_a_cluster_and_continue_after_a_failure(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
     made, _done = campaign(monkeypatch, tmp_path)
-    monkeypatch.setattr(made, "only", {2})
-    monkeypatch.setattr(made, "build", lambda: alerts.AlertRow(""))
-    monkeypatch.setattr(made, "queries", lambda: alerts.AlertRow("", missing={"a": "b"}, asked=3))
-    assert [(row.number, row.name, row.asked) for row in made.rows()][1] == (2, "every query of rules and panels", 3)
+    monkeypatch.setattr(made, "settle", str)
+    monkeypatch.setattr(made, "queries", lambda: "no samples")
+    assert [(row.number, row.problem) for row in made.rows({2, 6})] == [(1, ""), (2, "no samples"), (6, "")]
+
+
+def test_after_the_faults_only_features_that_are_off_may_lack_samples(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    made, _done = campaign(monkeypatch, tmp_path)
+    lacking = ["thanos", "_addon", "_velero_", "local_proxy_"]
+    monkeypatch.setattr(made.monitor, "count", lambda query: not any(word in query for word in lacking), raising=False)
+    assert made.late_queries() == ""
+    lacking.append("static_pod_stopped")
+    assert "never seen: quorum_kubeadm_static_pod_stopped" in made.late_queries()
 
 
 def test_a_long_wait_is_named_with_the_one_here() -> None:
-    assert report_alerts.waits("MachineDown") == "5m"
-    assert report_alerts.waits("BackupFailed") == "1h, here 180 s"
-    assert report_alerts.waits("EtcdSlowDisk") == "10m, here 120 s"
-    assert report_alerts.waits(CLOCK) == "10m"
+    assert alerts.waits("MachineDown") == "5m"
+    assert alerts.waits("BackupFailed") == "1h, here 180 s"
+    assert alerts.waits("EtcdSlowDisk") == "10m, here 120 s"
 
 
 def test_a_fault_does_not_wait_for_the_rates_of_others() -> None:
@@ -189,38 +198,14 @@ def test_a_fault_does_not_wait_for_the_rates_of_others() -> None:
 def test_a_fault_begins_while_a_rate_of_an_earlier_one_ends(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     made, _done = campaign(monkeypatch, tmp_path)
     monkeypatch.setattr(made.monitor, "firing", {WATCHDOG, "ApiErrors"})
-    row = made.fault(FAULT)
-    assert (row.also, row.problem) == ([], ""), "it belongs to the earlier fault"
+    result = made.fault(FAULT)
+    assert (result, "ApiErrors" in result.note) == ("", False), "it belongs to the earlier fault"
 
 
 def test_in_the_end_every_alert_has_ended(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     made, _done = campaign(monkeypatch, tmp_path)
     monkeypatch.setattr(made, "play", lambda *_words: Run(0, "", {}, {"ok": True}))
-    assert made.verify().problem == ""
+    assert made.verify() == ""
     monkeypatch.setattr(made.monitor, "firing", {WATCHDOG, "ApiErrors"})
     with pytest.raises(LabError, match="ApiErrors"):
         made.verify()
-
-
-def test_the_report_has_a_line_for_each_alert() -> None:
-    quiet = alerts.AlertRow(
-        "every query", 2, seconds=9.1, asked=46, missing={'a{code=~"5.."}': "no request has failed"}
-    )
-    idle = alerts.AlertRow("nothing, for 20 minutes", 3, seconds=1200.4, problem="fired: ApiErrors")
-    fired = {"NodesNotReady": 110.2, "MachineDown": 331.0}
-    power = alerts.AlertRow("no power", 8, fault=True, fired=fired, ended=41.0, also=["ApiErrors"])
-    clock = alerts.AlertRow("a clock", 6, fault=True, left_out="it is kept right")
-    machine = {"cores": 2, "processor": "p", "memory_gib": 1.0, "system": "s", "kernel": "k"}
-    data = {
-        "date": "today",
-        "command": "c",
-        "machine": machine,
-        "runs": [asdict(row) for row in (power, clock, quiet, idle)],
-    }
-    text = "\n".join(report_alerts.alerts(data))
-    assert "| every query | 9 | 45 of 46 kinds of series have samples |" in text
-    assert '| `a{code=~"5.."}` | no request has failed |' in text
-    assert "| nothing, for 20 minutes | 1200 | **fired: ApiErrors** |" in text
-    assert "| a clock |  |  |  |  |  | left out: it is kept right |" in text
-    assert "| no power | NodesNotReady | 15m, here 45 s | 110 | 41 | ApiErrors | passed |" in text
-    assert "|  | MachineDown | 5m | 331 |  |  |  |" in text

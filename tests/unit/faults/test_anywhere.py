@@ -10,8 +10,8 @@ import datetime
 import ipaddress
 import json
 from collections.abc import Callable
-from dataclasses import asdict
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from cryptography import x509
@@ -19,7 +19,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
-from tests.faults.runs.anywhere import PLANS, UndisturbedRun, draw_point, last_task, undisturbed, walls
+from tests.faults.runs.anywhere import DRAWS, PLANS, KillCampaign, UndisturbedRun, draw_point, last_task, walls
 from tests.faults.runs.final_state import (
     API_SERVER,
     CA,
@@ -257,13 +257,13 @@ WELL = {
     "nodes": {"cp1": {"ready": True}},
     "machines": {"lb1": {"backends": ["cp1 UP"], "busy": False, "certificates": {"ca.crt": f"CN=cp1: {SUBNET}.21"}}},
 }
-KNOWN = UndisturbedRun("site", 100.0, [0.1, 90.0, 0.1, 0.3, *[0.05] * 96], "", WELL)
+KNOWN = UndisturbedRun([0.1, 90.0, 0.1, 0.3, *[0.05] * 96], WELL)
 
 
 def test_a_point_is_drawn_from_the_seed_and_its_number_alone() -> None:
-    points = [draw_point(7, "anywhere-site", number, KNOWN) for number in range(1, 200)]
-    assert points == [draw_point(7, "anywhere-site", number, KNOWN) for number in range(1, 200)]
-    assert points != [draw_point(8, "anywhere-site", number, KNOWN) for number in range(1, 200)]
+    points = [draw_point(7, "site", number, KNOWN) for number in range(1, 200)]
+    assert points == [draw_point(7, "site", number, KNOWN) for number in range(1, 200)]
+    assert points != [draw_point(8, "site", number, KNOWN) for number in range(1, 200)]
     # Half of the points are drawn by time, and the second task takes most of it.
     long = [one for one in points if one.nth == 2]
     assert 60 < len(long) < 140
@@ -279,20 +279,34 @@ def test_at_least_sixty_points_are_planned() -> None:
     assert sum(len(plan.operations) for plan in PLANS.values()) >= 60
 
 
-def test_undisturbed_runs_are_found_among_results() -> None:
+def test_an_unsettled_state_is_reported() -> None:
     sick = {"nodes": {"cp1": {"ready": False}}, "machines": {"lb1": {"backends": ["cp1 UP", "cp2 DOWN"], "busy": True}}}
-    runs = [asdict(KNOWN), {"kind": "point"}, {**asdict(KNOWN), "operation": "bad", "problem": "it failed"}]
-    runs.append({**asdict(KNOWN), "operation": "moment", "same": sick})
     assert unsettled(sick) == ["cp1 is not Ready", "lb1: cp2 DOWN", "lb1 is busy"]
-    assert undisturbed(runs, SUBNET) == {"site": KNOWN}
-    assert not undisturbed(runs, "198.51.100"), "measured in another network: nothing to compare with"
+
+
+@pytest.mark.parametrize(
+    ("kills", "problem"),
+    [
+        ([(False, [], ""), (True, [], "")], ""),
+        ([(False, ["members differ"], "")], "members differ"),
+        ([(False, [], "")] * DRAWS, "the run ended before its kill point, so nothing was tested"),
+    ],
+)
+def test_only_a_point_that_was_not_reached_is_drawn_again(
+    kills: list[tuple[bool, list[str], str]], problem: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    campaign, kill = KillCampaign(Mock(), PLANS["site"], 7), Mock(side_effect=kills)
+    campaign.known["site"] = KNOWN
+    monkeypatch.setattr(campaign, "kill", kill)
+    assert campaign.at_random(1, PLANS["site"].operations[0]) == problem
+    assert kill.call_count == len(kills)
 
 
 def test_the_undisturbed_runs_are_one_of_each_kind() -> None:
     kinds = {name: [one.name for one in plan.first_of_each_kind()] for name, plan in PLANS.items()}
-    assert kinds["anywhere-site"] == ["site"]
-    assert kinds["anywhere-remove"] == ["remove w2", "add w2", "remove cp3", "add cp3"]
-    assert kinds["anywhere-replace"] == ["replace cp1", "replace w2", "replace lb2"]
+    assert kinds["site"] == ["site"]
+    assert kinds["remove"] == ["remove w2", "add w2", "remove cp3", "add cp3"]
+    assert kinds["replace"] == ["replace cp1", "replace w2", "replace lb2"]
 
 
 def test_task_durations_are_in_the_order_of_the_tasks() -> None:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 from tests.faults.install.conformance_specs import (
     ALONE,
     FAILED,
@@ -14,13 +12,13 @@ from tests.faults.install.conformance_specs import (
     again,
     choose,
     count,
+    describe,
     left_out,
     listing,
     pattern,
     read,
     read_printed,
 )
-from tests.faults.reports.report_conformance import conformance
 
 DNS = "[sig-network] DNS should provide DNS for services [Conformance]"
 PODS = "[sig-node] Pods should be updated (twice) [Conformance]"
@@ -117,23 +115,7 @@ def test_a_name_is_matched_as_it_is() -> None:
     assert pattern(PODS) == r"\[sig-node\] Pods should be updated \(twice\) \[Conformance\]"
 
 
-def test_the_section_has_every_test_that_did_not_simply_pass() -> None:
-    def run(number: int, *others: SpecResult) -> dict[str, Any]:
-        failed = sum(one.ending == FAILED for one in others)
-        return {
-            "number": number, "cluster": "stacked etcd", "seconds": 3600, "passed": 440,
-            "others": [vars(one) for one in others], "problem": f"{failed} failed" if failed else "",
-        }  # fmt: skip
-
-    machine = {"cores": 2, "processor": "p", "memory_gib": 1.0, "system": "s", "kernel": "k"}
-    omitted = SpecResult(PROXY, OMITTED, "needs a|b")
-    failed = SpecResult(DNS, FAILED, "Expected <int>: 1")
-    not_run = [SpecResult(name, FAILED, NOT_RUN) for name in (PODS, PROXY)]
-    data = {"date": "today", "command": "c", "machine": machine, "runs": [run(1, omitted), run(2, omitted, failed)]}
-    text = "\n".join(conformance(data))
-    assert "| 1 | stacked etcd | 60 | 440 | 0 | 1 | 0 | passed |" in text
-    assert "| 2 | stacked etcd | 60 | 440 | 0 | 1 | 1 | **1 failed** |" in text
-    assert f"| {PROXY} | 1, 2 | left out | needs a\\|b |" in text
-    assert f"| {DNS} | 2 | failed | Expected &lt;int>: 1 |" in text
-    stopped = "\n".join(conformance({**data, "runs": [run(1, *not_run)]}))
-    assert f"| all others | 1 | failed | {NOT_RUN} |" in stopped
+def test_the_note_has_every_test_that_did_not_simply_pass() -> None:
+    others = [SpecResult(PROXY, OMITTED, "needs a|b"), SpecResult(DNS, FAILED, "Expected 1")]
+    assert describe(440, others) == f"440 passed; left out: {PROXY} (needs a|b); failed: {DNS} (Expected 1)"
+    assert describe(3, [SpecResult(name, FAILED, NOT_RUN) for name in (PODS, PROXY)]) == "3 passed; 2 did not run"

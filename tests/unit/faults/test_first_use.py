@@ -14,8 +14,7 @@ import yaml
 from lab.quick_start import container_settings
 from tests import page_commands
 from tests.e2e.support import Run
-from tests.faults.first_use import first_use, first_use_controller, first_use_lab, first_use_runbooks, first_use_tasks
-from tests.faults.support import numbered_steps
+from tests.faults.first_use import first_use_controller, first_use_lab, first_use_runbooks, first_use_tasks
 from tests.lanes import KUBE_VERSION
 
 PAGE = """\
@@ -98,10 +97,6 @@ def test_the_overrides_keep_host_key_checking_and_the_default_source() -> None:
 )
 def test_only_warnings_of_ansible_fail_a_step(line: str, *, is_problem: bool) -> None:
     assert bool(first_use_lab.warnings_problem(Run(0, f"Plan\n{line}\n", {}, {}))) == is_problem
-
-
-def test_the_report_knows_every_step() -> None:
-    assert numbered_steps.numbers(first_use.groups(Mock())) == list(first_use.STEPS)
 
 
 def followed(place: tuple[Path, str], settings: str, values: dict[str, str]) -> list[str]:

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any
 from unittest.mock import Mock
 
 import pytest
@@ -14,8 +13,8 @@ import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.proxy_update import missed_proxies
 from tests.e2e.support import Run
-from tests.faults.networking import local_proxies, local_proxies_move, proxy_lab
-from tests.faults.support import logged_campaign, numbered_steps
+from tests.faults.networking import local_proxies, proxy_lab
+from tests.faults.support import logged_campaign
 
 # From HAProxy 3.0, with fewer columns.
 SERVERS = """1
@@ -46,11 +45,6 @@ def test_the_current_context_comes_first(tmp_path: Path) -> None:
 def test_the_warning_for_the_absent_worker_is_recognized(missed: str, *, is_reported: bool) -> None:
     (finding,) = missed_proxies([missed])
     assert bool(local_proxies.REPORTED.search(" ".join(map(str, vars(finding).values())))) == is_reported
-
-
-@pytest.mark.parametrize("campaign", [local_proxies, local_proxies_move])
-def test_the_report_knows_every_step(campaign: Any) -> None:
-    assert numbered_steps.numbers(campaign.groups(Mock())) == list(campaign.STEPS)
 
 
 @pytest.mark.parametrize(("continues_after", "ran"), [((), [1]), ((1,), [1, 2])])

@@ -1,10 +1,11 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The pod network campaign: what it probes, which kernel features are missing, and its tables."""
+"""The pod network campaign: what it probes, which kernel features are missing, and when it stops."""
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 from unittest.mock import Mock
 
@@ -17,8 +18,7 @@ from lab import cilium
 from lab.settings import DUAL, IPV6
 from tests.faults.networking.network_cluster import NetworkCluster, missing_families, missing_features, urls
 from tests.faults.networking.networks import CILIUM_BEFORE, COURSES, LIVES
-from tests.faults.reports.report import render
-from tests.unit.faults.test_report import results
+from tests.faults.support import numbered_steps
 
 
 def pod(*addresses: str, ends: bool = False) -> dict[str, Any]:
@@ -68,26 +68,7 @@ def test_a_step_in_which_clients_suffered_has_failed_and_the_next_one_runs() -> 
         return ""
 
     steps = [("slow", slow), ("well", lambda: ""), ("broken", lambda: "no route"), ("never", lambda: "")]
-    assert [(step.name, step.problem, gap) for step, gap in cluster.run(steps)] == [
-        ("slow", "clients waited", 7.3), ("well", "", None), ("broken", "no route", None),
+    groups = {1: [(name, partial(cluster.step, action)) for name, action in steps]}
+    assert [(step.name, step.problem, step.note) for step in numbered_steps.run(Mock(), groups, ())] == [
+        ("slow", "clients waited", "gap 7.3 s"), ("well", "", ""), ("broken", "no route", ""),
     ]  # fmt: skip
-
-
-def test_the_table_has_a_row_for_each_cluster_and_says_what_was_not_run() -> None:
-    good = {"number": 1, "cluster": "flannel, IPv4", "name": "site", "seconds": 150.2, "problem": "", "gap": None,
-            "lacks": ["Geneve tunnels"]}  # fmt: skip
-    text = render({"networks": results(
-        good,
-        {**good, "name": "upgrade", "seconds": 444.0, "gap": 0.62},
-        {**good, "number": 5, "cluster": "Cilium, IPv6", "problem": "fatal: [w1]\nno route"},
-        {**good, "number": 7, "cluster": "From flannel to Cilium", "name": "the way back", "gap": 0.3},
-        {**good, "number": 9, "cluster": "Cilium, IPv6", "name": "`restore_etcd`"},
-        {**good, "number": 10, "cluster": "Local proxies", "name": "cp1 loses power", "gap": 1.1},
-    )})  # fmt: skip
-    assert "| flannel, IPv4 | 150 | 444, gap 0.6 s |" in text
-    assert "| Cilium, IPv6 | **failed** | - |" in text
-    assert "| Cilium, IPv6 | site | **fatal: [w1] no route** |" in text
-    assert "| From flannel to Cilium | the way back | 150 | 0.3 | passed |" in text
-    assert "| Cilium, IPv6 | `restore_etcd` | 150 | passed |" in text
-    assert "| Local proxies | cp1 loses power | 150 | 1.1 | passed |" in text
-    assert "lacks Geneve tunnels, so none of this was run" in text

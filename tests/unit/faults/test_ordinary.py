@@ -5,16 +5,12 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import pytest
 
 from lab.delivered import BURDENS
 from tests.e2e.support import Run
 from tests.faults.install import ordinary
 from tests.faults.install.ordinary_cases import CASES, REFUSED, UNCHANGED, VERIFIED, OrdinaryCase
-from tests.faults.reports.report import render
-from tests.unit.faults.test_report import results
 
 TEXT = 'fatal: [cp1]: FAILED! => {"msg": "Preflight found 1 reason(s)\\ncp1: it says \\"no\\". Next: Do it\\nend"}'
 
@@ -42,13 +38,9 @@ def test_a_case_has_a_problem_unless_it_ends_as_it_has_to(outcome: str, says: st
     assert problem in found if problem else not found
 
 
-def test_the_table_shows_the_line_that_the_user_reads() -> None:
+def test_the_note_is_the_line_that_the_user_reads() -> None:
     message = ordinary.message_of(TEXT, "it says")
     assert message == 'cp1: it says "no". Next: Do it'
-    row: dict[str, Any] = {"number": 1, "name": "a case", "outcome": REFUSED, "message": message, "seconds": 9.6}
-    text = render({"ordinary": results({**row, "problem": ""}, {**row, "number": 2, "problem": "not refused"})})
-    assert f"| a case | refused | {message} | 10 | passed |" in text
-    assert "**not refused**" in text
 
 
 def test_every_case_can_be_run() -> None:

@@ -19,7 +19,7 @@ import pytest
 from lab import settings
 from lab.errors import LabError
 from tests.e2e.support import Run, Site
-from tests.faults.support import cut_points, logged_run, numbered_steps
+from tests.faults.support import cut_points, logged_run
 from tests.faults.support.cut_points import CutPoint, Operation, Trigger, draw
 from tests.faults.support.logged_run import Countdown, Tail
 from tests.faults.vms import own_kernel, power_cuts
@@ -38,8 +38,6 @@ def test_the_steps_cut_every_operation_during_its_run_and_after_it(tmp_path: Pat
     for playbook in {operation.playbook for operation in OPERATIONS}:
         assert any(name.startswith(f"cut in `{playbook}`") for name in cuts)
         assert any(name.startswith(f"cut just after `{playbook}`") for name in cuts)
-    assert numbered_steps.numbers(groups) == list(power_cuts.STEPS)
-    assert numbered_steps.numbers(own_kernel.OwnKernel(cluster).groups()) == list(own_kernel.STEPS)
 
 
 def test_the_seed_decides_the_points_within_their_windows() -> None:

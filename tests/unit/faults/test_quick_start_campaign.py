@@ -32,10 +32,6 @@ def lab(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> QuickStartLab:
     return made
 
 
-def test_the_report_knows_every_step() -> None:
-    assert numbered_steps.numbers(campaign.groups(Mock())) == list(campaign.STEPS)
-
-
 def test_the_manual_has_the_commands() -> None:
     assert campaign.upgrade_command() == playbook("upgrade")
     assert commands(recovery.RECOVER)[0] == playbook("recover_quorum", "lost_nodes=cp2,cp3")

@@ -2,27 +2,25 @@
 
 from __future__ import annotations
 
-import json
 import math
 import signal
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from bench.recorded import parse
 from bench.store import load
 from lab.errors import LabError
-from tests.faults.__main__ import CAMPAIGNS, span
+from tests.faults.catalog import CAMPAIGNS
 from tests.faults.release import runner
-from tests.faults.release.__main__ import STILL_DUE, exit_status, run_due
+from tests.faults.release.__main__ import STILL_DUE, exit_status, parse_arguments, run_due
 from tests.faults.release.frozen import RESULTS, FrozenCopy
 from tests.faults.release.schedule import Schedule, listing
-from tests.faults.release.selection import JOBS, LEFT_OUT, Job
-from tests.faults.reports import attempts, history, report, summary
+from tests.faults.release.selection import JOBS, Job, exercised_file, shard
+from tests.faults.reports import attempts, history, report
 from tests.faults.reports.attempts import Attempt
-from tests.faults.reports.history import REWRITTEN_LINES, History
+from tests.faults.reports.history import History
 from tests.faults.reports.provenance import Repository
 from tests.faults.reports.storing import record
 
@@ -49,7 +47,6 @@ entries[-1] |= {"outcome": "failed"} if name == "fails" else {"outcome": "passed
 path.write_text(json.dumps(entries))
 path.parent.with_name(path.name).write_text("{}")
 """
-MACHINE = {"cores": 2, "processor": "p", "memory_gib": 1.0, "system": "s", "kernel": "k"}
 
 
 def commit(repository: Repository, files: dict[str, str]) -> str:
@@ -74,7 +71,7 @@ def repository(tmp_path: Path) -> Repository:
 
 def run_jobs(repository: Repository, *jobs: Job, minutes: float = math.inf) -> list[str]:
     """Run the jobs that are due. Returns the campaigns' calls, with "down" for each removal of the lab."""
-    copy, schedule = FrozenCopy(repository), Schedule(repository, repository.path / RESULTS)
+    copy, schedule = FrozenCopy(repository), Schedule(repository, repository.path / RESULTS, exercised=by_name)
     copy.create()
     calls = copy.logs / "playbooks" / "calls"
     calls.write_text("")
@@ -83,21 +80,63 @@ def run_jobs(repository: Repository, *jobs: Job, minutes: float = math.inf) -> l
     return [line.replace(" --seed 7", "").removesuffix(" original") for line in calls.read_text().splitlines()]
 
 
+def by_name(_job: Job, changed: Sequence[str]) -> str:
+    return next((name for name in changed if "exercised" in name), "")
+
+
 def is_running(pid: str) -> bool:
     return Path("/proc", pid, "exe").exists()
 
 
-def test_each_campaign_is_in_the_set_or_left_out() -> None:
-    left_out = [name for names in LEFT_OUT.values() for name in names.split()]
-    assert sorted([*{job.campaign for job in JOBS}, *left_out]) == sorted(CAMPAIGNS), "see release/selection.py"
+def test_the_set_has_every_step_of_all_but_two_campaigns_in_jobs_of_at_most_ninety_minutes() -> None:
+    assert len(CAMPAIGNS) <= 30
+    for name, campaign in CAMPAIGNS.items():
+        steps = {number for job in JOBS if job.campaign == name for number in job.points}
+        assert sorted(steps) == ([] if name in ("conformance", "supplied") else campaign.steps)
+    assert max(job.estimate for job in JOBS) <= 90
 
 
-def test_the_set_takes_about_eight_hours_and_is_in_order() -> None:
-    assert sum(job.estimate for job in JOBS) <= 8.5 * 60
-    for number, job in enumerate(JOBS):
-        assert job.after in ("", *(earlier.campaign for earlier in JOBS[:number]))
-        assert job.shares in ("", JOBS[number - 1].campaign)
-        assert not job.points or span(job.selected) == list(job.points)
+@pytest.mark.parametrize("count", [1, 2, 4, 6])
+def test_the_shards_share_the_set_evenly_and_split_no_campaign(count: int) -> None:
+    shards = [shard(JOBS, number, count) for number in range(1, count + 1)]
+    assert sorted((job for jobs in shards for job in jobs), key=JOBS.index) == list(JOBS)
+    assert sum(len({job.campaign for job in jobs}) for jobs in shards) == len({job.campaign for job in JOBS})
+    minutes = [sum(job.estimate for job in jobs) for jobs in shards]
+    assert max(minutes) <= 1.1 * min(minutes)
+
+
+def test_a_shard_depends_only_on_the_estimates() -> None:
+    jobs = [Job("short", 10), Job("split", 30, (1,)), Job("split", 30, (2,)), Job("long", 45)]
+    assert [shard(jobs, number, 2) for number in (1, 2)] == [jobs[1:3], [jobs[0], jobs[3]]]
+    assert shard(jobs, 4, 4) == []
+
+
+@pytest.mark.parametrize("text", ["0/4", "5/4", "2", "a/b"])
+def test_a_shard_that_does_not_exist_is_refused(text: str) -> None:
+    with pytest.raises(SystemExit):
+        parse_arguments(["--shard", text])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("file", "due", "not_due"),
+    [
+        ("playbooks/rotate_ca.yml", "rotation soak diagnosis quick-start", "upgrade install losses"),
+        ("plugins/module_utils/ca_rotation/plan.py", "rotation soak", ""),
+        ("playbooks/migrate_cni.yml", "networks", "rotation restore"),
+        ("roles/kube_worker/tasks/join.yml", "install upgrade losses", ""),
+        ("tests/faults/nodes/zones.py", "losses", "upgrade soak"),
+        ("tests/faults/upgrade/debian_13_tasks.yml", "install", "etcd-checks"),
+        ("bench/restore.sh", "restore", ""),
+        ("tests/unit/faults/test_steps.py", "", "install soak model"),
+        ("plugins/callback/progress.py", "install restore", ""),
+        ("roles/deleted/tasks/main.yml", "install restore", ""),
+        ("inventories/lab/group_vars/all.yml", "install restore", ""),
+    ],
+)
+def test_a_change_makes_the_campaigns_due_that_exercise_it(file: str, due: str, not_due: str) -> None:
+    named = {*due.split(), *not_due.split()}
+    assert {job.campaign for job in JOBS if job.campaign in named and exercised_file(job, [file])} == set(due.split())
 
 
 def test_the_set_continues_after_a_failure_a_crash_and_a_hang(
@@ -120,7 +159,10 @@ def test_the_set_continues_after_a_failure_a_crash_and_a_hang(
     assert [attempt.outcome for attempt in ended] == ["failed", "aborted", "aborted", "passed"]
     assert [attempt.error for attempt in ended[1:3]] == ["exit status 7", "stopped after 0 min"]
     assert not is_running((repository.path / ".build/release/playbooks/child").read_text())
-    assert exit_status([Schedule(repository, repository.path / RESULTS).status(job) for job in jobs]) == 1
+    assert (
+        exit_status([Schedule(repository, repository.path / RESULTS, exercised=by_name).status(job) for job in jobs])
+        == 1
+    )
     assert run_jobs(repository, *jobs) == ["down"], "a resumed run must not spend its time on the same failures"
 
 
@@ -137,7 +179,7 @@ def test_an_interrupted_job_stays_due_in_another_clone(repository: Repository, t
     commit(repository, {"docs/page.md": "text", "roles/README.md": "text"})
     clone = Repository(tmp_path / "clone")
     repository.git("clone", ".", str(clone.path))
-    statuses = [Schedule(clone, clone.path / RESULTS, exact=True).status(job) for job in jobs]
+    statuses = [Schedule(clone, clone.path / RESULTS, exercised=by_name).status(job) for job in jobs]
     assert [status.is_due for status in statuses] == [False, True]
     assert exit_status(statuses) == STILL_DUE
     assert "2 min recorded  passed on " in listing(statuses)
@@ -145,14 +187,8 @@ def test_an_interrupted_job_stays_due_in_another_clone(repository: Repository, t
 
 
 def test_a_slice_starts_only_what_fits(repository: Repository) -> None:
-    jobs = Job("long", 200), Job("needs-long", 1, after="long"), Job("short", 100, (1, 2, 5))
+    jobs = Job("long", 200), Job("short", 100, (1, 2, 5))
     assert run_jobs(repository, *jobs, minutes=150) == ["down", "short --points 1-2,5", "down"]
-
-
-def test_a_cluster_is_shared_only_after_a_pass(repository: Repository) -> None:
-    jobs = Job("passes", 1), Job("second", 1, shares="passes"), Job("fails", 1), Job("fourth", 1, shares="fails")
-    expected = ["down", "passes --keep", "second --reuse", "down", "fails --keep", "down", "fourth", "down"]
-    assert run_jobs(repository, *jobs) == expected
 
 
 def test_campaigns_do_not_see_changes_to_the_checkout(repository: Repository) -> None:
@@ -160,15 +196,19 @@ def test_campaigns_do_not_see_changes_to_the_checkout(repository: Repository) ->
     assert (repository.path / "site.yml").read_text() == "edited"
     assert repository.commit().endswith("-dirty")
     with pytest.raises(LabError, match=r"differ from it: site\.yml"):
-        run_due(repository, [Schedule(repository, repository.path / RESULTS).status(Job("other", 1))], math.inf)
+        run_due(
+            repository,
+            [Schedule(repository, repository.path / RESULTS, exercised=by_name).status(Job("other", 1))],
+            math.inf,
+        )
 
 
 @pytest.mark.parametrize(
     ("outcome", "files", "options", "is_due"),
     [
-        ("passed", {"plugins/a.py": "\n" * REWRITTEN_LINES}, {}, False),
-        ("passed", {"plugins/a.py": "\n" * (REWRITTEN_LINES + 1)}, {}, True),
-        ("passed", {"plugins/a.py": "\n"}, {"exact": True}, True),
+        ("passed", {"plugins/exercised.py": "\n"}, {}, True),
+        ("passed", {"plugins/other.py": "\n" * 1000}, {}, False),
+        ("passed", {"roles/exercised.md": "text"}, {}, False),
         ("failed", {f"{RESULTS}/a.json": "{}", "tests/faults/RESULTS.md": "text"}, {}, False),
         ("failed", {"README.md": "text"}, {"retry": True}, True),
         ("failed", {"lab/a.py": "\n"}, {}, True),
@@ -181,7 +221,7 @@ def test_what_makes_a_job_due_again(
     results = repository.path / RESULTS
     attempts.record(results, "soak", Attempt((), repository.commit(), 11, outcome))
     commit(repository, files)
-    status = Schedule(repository, results, **options).status(Job("soak", 1, (3,)))
+    status = Schedule(repository, results, exercised=by_name, **options).status(Job("soak", 1, (3,)))
     assert status.is_due == is_due
     assert (status.seed("abcdef01") == 11) == (outcome != "passed")
 
@@ -224,50 +264,21 @@ def test_a_campaign_records_nothing_after_the_product_has_changed(repository: Re
 
 def test_a_failed_run_keeps_the_duration_of_the_last_pass(repository: Repository, results: Path) -> None:
     attempts.record(results, "reset", Attempt((), "abc", 1, "passed", seconds=600))
-    assert not record("reset", [{"problem": "members differ"}], (), 1, repository)
+    assert not record("reset", [{"number": 1, "problem": "members differ"}], (), 1, repository)
     (attempt,) = attempts.load(results, "reset")
     assert (attempt.outcome, attempt.commit, attempt.passed_seconds) == ("failed", repository.commit(), 600)
     with pytest.raises(LabError, match="no case"):
         record("reset", [], (99,), 1, repository)
 
 
-def details(problem: str = "", **about: Any) -> str:
-    step = {"name": "a step", "seconds": 1.0, "problem": problem}
-    return report.render({"reset": {"date": "today", "command": "make", "machine": MACHINE, "runs": [step], **about}})
-
-
-OLDER_PART = {"1": "Monday, `make`, 2 cores (p), 1.0 GiB, s, Linux k."}
-
-
-@pytest.mark.parametrize(
-    ("text", "outcome", "cells"),
-    [
-        (details(commit="same"), "passed", "`same` | Passed"),
-        (details(commit="fixed"), "passed", "`fixed` (lines changed since: 3) | Passed"),
-        (details(commit="old"), "passed", "`old` (lines changed since: 9000) | Not run on this code. Earlier: passed"),
-        (details(commit="same-dirty"), "passed", "`same-dirty` | Not run on this code. Earlier: passed"),
-        (details("wrong"), "", "before `added` | Not run on this code. Earlier: **Failed** in 1 case"),
-        (details(commit="same"), "aborted", "`same` | **Failed** to finish"),
-        (details(commit="same"), "unfinished", "`same` | Interrupted"),
-        (details(), "aborted", "before `added` | **Failed** to finish"),
-        (
-            details(commit="same", origins=OLDER_PART),
-            "passed",
-            "`same` and older | Passed; some cases ran only on older code",
-        ),
-    ],
-    ids=lambda value: value if len(value) < 90 else "",
-)
-def test_a_row_claims_a_result_only_for_the_code_that_ran(text: str, outcome: str, cells: str) -> None:
-    known = History("head", {"same": 0, "fixed": 3, "old": 9000, "same-dirty": None}, {"today, `make`": "added"})
-    page = summary.render(text, known, {"reset": [Attempt((), "same", 1, outcome)] if outcome else []})
-    assert f"| today | p | {cells} |\n" in page
-
-
-def test_the_history_comes_from_git(repository: Repository, tmp_path: Path) -> None:
-    added = commit(repository, {f"{RESULTS}/details.md": details()})
-    changed = commit(repository, {"roles/a.yml": "1\n2\n"})
-    commit(repository, {"README.md": "text"})
-    assert history.update(tmp_path, parse(details()), repository) == History(changed, {}, {"today, `make`": added})
-    assert history.update(tmp_path, parse(details(commit=added)), repository).changed_lines == {added: 2}
-    assert json.loads((tmp_path / history.FILE).read_text())["compared_with"] == changed
+def test_the_history_has_the_steps_whose_code_is_unchanged(
+    repository: Repository, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(history, "exercised_among", lambda _part, changed: "roles/a.yml" in changed)
+    old = repository.commit()
+    new = commit(repository, {"roles/a.yml": "1"})
+    latest = commit(repository, {"roles/b.yml": "1"})
+    origins = {"1": f"Monday. Commit {old}.", "2": "Monday.", "3": f"Monday. Commit {new}-dirty."}
+    data = {"commit": new, "origins": origins, "runs": [{"number": number} for number in range(1, 6)]}
+    assert history.update(tmp_path, {"released": data}, repository) == History(latest, {"released": "4-5"})
+    assert history.load(tmp_path).compared_with == latest

@@ -6,12 +6,14 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
 from lab.errors import LabError
 from tests.e2e.support import Run
-from tests.faults.support.steps import problem_of, refused, run_steps
+from tests.faults.support import numbered_steps
+from tests.faults.support.steps import outcome, problem_of, refused
 
 
 def run(status: int = 0, text: str = "", changed: int = 0, ok: bool = True) -> Run:
@@ -23,8 +25,24 @@ def test_the_first_step_that_fails_is_the_last() -> None:
     def broken() -> str:
         raise LabError("w1 does not answer")
 
-    steps = list(run_steps([("one", lambda: ""), ("two", broken), ("three", lambda: "")]))
+    steps = numbered_steps.run(Mock(), {1: [("one", lambda: ""), ("two", broken), ("three", lambda: "")]}, ())
     assert [(step.name, step.problem) for step in steps] == [("one", ""), ("two", "w1 does not answer")]
+
+
+def test_a_recoverable_failure_is_recorded_and_the_next_step_runs() -> None:
+    groups = {
+        1: [("slow", lambda: outcome(["", "too slow"], "gap 2 s", is_recoverable=True))],
+        11: [("skipped", lambda: "wrong"), ("fast", lambda: outcome([""], "gap 0 s", is_recoverable=True))],
+    }
+    steps = numbered_steps.run(Mock(), groups, (1, 12))
+    assert [(step.number, step.problem, step.note) for step in steps] == [
+        (1, "too slow", "gap 2 s"),
+        (12, "", "gap 0 s"),
+    ]
+
+
+def test_a_span_is_written_as_it_is_read() -> None:
+    assert numbered_steps.as_span(numbered_steps.span("9,1-3,4,7")) == "1-4,7,9"
 
 
 @pytest.mark.parametrize(
