@@ -24,9 +24,8 @@ All machines are containers on one host with two cores, which also runs Ansible 
 those of real hardware. Unless a section says otherwise, the cluster has 2 load balancers, 3 control plane nodes and
 2 workers, with flannel.
 
-The results of the [benchmarks](../bench/RESULTS.md) and of the
-[campaigns](../tests/faults/RESULTS.md) have the date and the versions of each run, and more figures. A row without a
-command comes from the one above it.
+The results of the [benchmarks](../bench/RESULTS.md) and of the [campaigns](../tests/faults/RESULTS.md) lead to the
+date and the versions of each run, and to more figures. A row without a command comes from the one above it.
 """
 README_INTRO = """\
 These figures describe the topology of the quick start: three control plane nodes with local proxies, and up to two

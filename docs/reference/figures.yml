@@ -175,7 +175,7 @@ Restores:
       target: "-"
     - text: "Restart the kubelets, and start the API servers"
       from: [faults, restore]
-      pattern: 'restore_etcd.yml, until.*?Kubelets (\d+) s.*?planes (\d+) s[\s\S]*?commands, until.*?serving (\d+) s'
+      pattern: 'etcd.yml, until.*?Kubelets (\d+) s.*?Control \D+(\d+) s[\s\S]*?commands, until.*?serving (\d+) s'
       show: "{} + {} s, and {} s in the script"
       target: "-"
 Pod startup:
