@@ -115,6 +115,7 @@ def test_a_vm_stays_a_vm_until_it_is_removed(lab: Settings, commands: list[list[
     assert podman.exec_argv(lab, "w3", ["true"])[0] == "podman"
 
 
+@pytest.mark.usefixtures("commands")
 def test_down_removes_the_disk_of_a_vm_whose_container_is_gone(lab: Settings, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(nodes.network, "remove", lambda _settings: None)
     monkeypatch.setattr(nodes, "set_cpu_weight", lambda: None)
