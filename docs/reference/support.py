@@ -42,7 +42,7 @@ def rows(facts: Iterable[tuple[str, str]]) -> Iterator[tuple[str, ...]]:
         kind = " (preview)" if newest.is_preview else " (default)" if str(newest) == DEFAULT_VERSION else ""
         kind = kind if series in for_new_clusters() else " (existing clusters)"
         ran = [f"{one}: {', '.join(texts[one])}" for one in texts if parse_version(one).series == series]
-        yield series + kind, str(newest), release.etcd, ". ".join(ran) or "Untested"
+        yield series + kind, str(newest), release.etcd, ". ".join(ran) or "No recorded run"
 
 
 def versions() -> list[str]:

@@ -24,7 +24,7 @@ def test_what_has_failed_or_not_run_is_not_claimed() -> None:
         {"text": "no results yet", "from": "other", "step": 1},
     ]
     said = {row[-1] for row in support.rows(support.proven(claims, RESULTS))}
-    assert said == {"1.37.1: upgraded from 1.36.2", "1.36.2: installed", "Untested"}
+    assert said == {"1.37.1: upgraded from 1.36.2", "1.36.2: installed", "No recorded run"}
 
 
 def test_a_figure_from_a_failed_row_is_labeled() -> None:

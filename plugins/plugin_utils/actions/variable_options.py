@@ -73,7 +73,7 @@ class Variables:
         return self._template(self._follow_reference(self._task_vars[variable]))
 
     def _follow_reference(self, value: Any) -> Any:
-        """What a template like `{{ result.urls }}` refers to. Ansible renders any other value, and reports errors."""
+        """Resolve a template like `{{ result.urls }}`. Ansible renders any other value, and reports errors."""
         reference = isinstance(value, str) and is_trusted_as_template(value) and REFERENCE.fullmatch(value)
         if not reference:
             return value
