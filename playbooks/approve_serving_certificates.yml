@@ -11,18 +11,18 @@
   vars:
     start_playbook: approve_serving_certificates
 
-- name: Serving certificates | Approve
+- name: Certificates | Approve
   hosts: "{{ ['kube_control_plane'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
   gather_facts: false
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Serving certificates | Take the run lock
+    - name: Certificates | Take the run lock
       ansible.builtin.import_tasks: tasks/cluster/take_run_lock.yml
 
-    - name: Serving certificates | Approve requests that match the inventory
+    - name: Certificates | Approve requests that match the inventory
       ansible.builtin.import_tasks: tasks/cluster/approve_serving.yml
 
-    - name: Serving certificates | Report requests that were not approved
+    - name: Certificates | Report requests that were not approved
       ansible.builtin.assert:
         that: __serving_approved.refused | length == 0
         fail_msg: "{{ __serving_approved.refused | map(attribute='why') | join('; ') }}"

@@ -41,50 +41,23 @@
   vars:
     roll_operation: restart
 
-# An upgrade cannot run these two checks, because the new kubeadm and kubelet are not installed yet.
-- name: Plan | Check that kubeadm and the kubelets accept the settings
-  hosts: "{{ ['kube_control_plane', 'kube_node'] | quorum.kubeadm.require_hosts(groups, ansible_play_hosts_all) }}"
-  gather_facts: false
-  any_errors_fatal: true
-  tasks:
-    - name: Plan | Load the control plane settings
-      ansible.builtin.import_tasks: tasks/roll/settings.yml
-
-    - name: Plan | Check that kubeadm accepts the configuration
-      quorum.kubeadm.static_pods:
-        config: "{{ __kube_control_plane_init_documents }}"
-      vars:
-        kube_control_plane_etcd_endpoints: "{{ __cluster.etcd_urls if __cluster.external_etcd else [] }}"
-        __kube_control_plane_kept_etcd: &kept_etcd "{{ __plan.plan.kept_etcd }}"
-      check_mode: true
-      changed_when: false # a dry run
-      when: inventory_hostname in __plan.plan.control_planes
-
-    - name: Plan | Check that the kubelets accept their settings
-      ansible.builtin.import_tasks: tasks/kubelet/drop_ins.yml
-      check_mode: true
-      when: inventory_hostname in __plan.plan.todo
-
-- name: Record
-  ansible.builtin.import_playbook: phases/record_nodes.yml
-
 - name: Nodes | Restart the nodes one at a time
   ansible.builtin.import_playbook: phases/roll_nodes.yml
   vars:
     roll_change: restart/node
     service_before_uncordon: "{{ 'restart/approve_serving' if kube_kubelet_serving_certificates | bool else '' }}"
     kube_control_plane_restart_pods: "{{ lookup('quorum.kubeadm.option', 'restart_pods') | quorum.kubeadm.as_list }}"
-    __kube_control_plane_kept_etcd: *kept_etcd
+    __kube_control_plane_kept_etcd: "{{ __plan.plan.kept_etcd }}"
     # Certificates are left to the renew_certificates playbook.
     kube_control_plane_renew_certificates: false
     kubelet_restart: "{{ lookup('quorum.kubeadm.option', 'restart_kubelet') }}"
 
-- name: Serving certificates | Approve the requests of restarted kubelets
+- name: Certificates | Approve the requests of restarted kubelets
   hosts: kube_control_plane
   gather_facts: false
   roles: [quorum.kubeadm.kube]
   tasks:
-    - name: Serving certificates | Approve the requests
+    - name: Certificates | Approve the requests
       ansible.builtin.include_tasks: tasks/cluster/approve_serving.yml
       when: kube_kubelet_serving_certificates | bool
 

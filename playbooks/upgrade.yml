@@ -44,9 +44,6 @@
     roll_operation: upgrade
     roll_any_addon: "{{ lookup('quorum.kubeadm.option', 'upgrade_allow_unsupported_addons') }}"
 
-- name: Record
-  ansible.builtin.import_playbook: phases/record_nodes.yml
-
 # One control plane at a time, because importing images is heavy on disk and CPU.
 - name: Software | Copy the release to the control plane nodes
   hosts: "{{ groups['kube_upgrade_control_plane'] | default([]) }}"

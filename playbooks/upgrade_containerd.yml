@@ -39,9 +39,6 @@
   vars:
     roll_operation: containerd
 
-- name: Record
-  ansible.builtin.import_playbook: phases/record_nodes.yml
-
 - name: Software | Copy the release to every outdated node
   hosts: "{{ groups['kube_upgrade_stage'] | default([]) }}"
   gather_facts: false

@@ -1,5 +1,5 @@
 ---
-# The checks that follow the plan of phases/plan_nodes.yml. Changes nothing.
+# Runs the checks that need the plan of phases/plan_nodes.yml, and then starts the record of the run. Changes no host.
 - name: roll | checks | Find the manual changes that this run discards
   ansible.builtin.import_tasks: ../diff/manual_changes.yml
   vars:
@@ -22,4 +22,24 @@
   changed_when: false # a dry run
   when: __plan.plan.runs_kubeadm and __plan.plan.updates is truthy
   delegate_to: "{{ kube_api_via }}"
+  run_once: true
+
+- name: roll | checks | Check that kubeadm and the kubelets accept the settings
+  ansible.builtin.include_tasks: ../restart/checks.yml
+  when: roll_operation == 'restart' and inventory_hostname in __plan.plan.todo
+
+- name: roll | checks | Start the record
+  quorum.kubeadm.step:
+    name: upgrade_record
+    args:
+      event: started
+      path: >-
+        {{ lookup('quorum.kubeadm.option', 'upgrade_record_directory',
+                  default=lookup('quorum.kubeadm.record_directory', '.upgrades', kube_cluster_name)) }}/{{
+           now(utc=true, fmt='%Y%m%dT%H%M%SZ') }}-{{ kube_version | quorum.kubeadm.as_version }}
+      cluster: "{{ kube_cluster_name }}"
+      plan: "{{ __plan.plan }}"
+      findings: "{{ __plan.findings }}"
+  register: __upgrade_record
+  when: __plan.members is truthy
   run_once: true
