@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import Any
 
@@ -74,3 +75,14 @@ def test_a_template_that_gives_each_host_another_value_is_refused_at_the_start(t
     assert plays.play("rolling_restart") != 0
     assert "kube_control_plane_api_server_args is one value on" in plays.output
     assert plays.calls == []
+
+
+def test_the_settings_of_the_control_plane_reach_the_inspection_and_the_plan_of_a_worker(tmp_path: Path) -> None:
+    settings = {"kube_control_plane_kubelet_config": {"resolvConf": "/etc/cluster-resolv.conf", "maxPods": 300}}
+    plays = with_variables(serving(tmp_path), kube_control_plane=settings, w1={"kube_lb_health_port": 9405})
+    plays.play("site", "--check", "--limit", "cp1,w1")
+    asked = {name: plays.of("node_info", name)[0].arguments for name in ("cp1", "w1")}
+    assert "/etc/cluster-resolv.conf" in asked["w1"]["resolv_confs"]
+    assert (asked["cp1"]["etcd_disk"], asked["w1"]["etcd_disk"]) == (True, False)
+    assert (9405 in asked["cp1"]["watch_ports"], 9405 in asked["w1"]["watch_ports"]) == (False, True)
+    assert re.search(r"w1 +maxPods is 300", plays.output), plays.output
