@@ -27,6 +27,7 @@ def action_with_a_slow_module(monkeypatch: pytest.MonkeyPatch) -> tuple[ActionMo
     monkeypatch.setattr(ActionBase, "_execute_module", execute)
     action = object.__new__(ActionModule)
     action._task = SimpleNamespace(action="quorum.kubeadm.node_info", args={"packages": ["haproxy"]})
+    action._templar = SimpleNamespace(template=lambda value: value)
     return action, called
 
 
