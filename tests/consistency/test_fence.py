@@ -25,7 +25,7 @@ LOOKS = {
 }  # fmt: skip
 WITHOUT = {name for name in specs.public_playbooks() if specs.entry(name).get("without_run_lock")}
 PHASES = ROOT / "playbooks" / "phases"
-FIRST_PHASES = (PHASES / "plan.yml", PHASES / "site_prepare.yml")
+FIRST_PHASES = (PHASES / "plan.yml", PHASES / "plan_nodes.yml", PHASES / "site_prepare.yml")
 PLAYBOOKS = [path for path in (*entry_playbooks(), *FIRST_PHASES) if path.stem not in WITHOUT]
 TAKES = "tasks/cluster/take_run_lock.yml"
 ACTIONS = ROOT / "plugins" / "action"
