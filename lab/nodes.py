@@ -63,6 +63,7 @@ def up(settings: Settings, names: Sequence[str], suite: str = SUITES[0], vms: Co
     vms: the nodes to create as virtual machines. An existing VM stays a VM.
     """
     nodes = [settings.node(name) for name in names]
+    check_routed(settings, nodes)
     existing = containers(settings)
     blanks = _blanks(settings, nodes, suite, virtual_nodes(names, vms, existing))
     with step(f"nodes {' '.join(names)}"):
@@ -92,7 +93,6 @@ def _blanks(settings: Settings, nodes: Sequence[LabNode], suite: str, vms: Colle
     """Build or reuse what each node is created from, and the network."""
     if vms:
         vm.check_supported(settings, [settings.node(name) for name in vms], suite)
-    check_routed(settings, nodes)
     if suite in (vmimage.SELINUX, vmimage.ARM) and len(vms) < len(nodes):
         raise LabError(f"--suite {suite} needs a kernel of its own.", "Add --vm")
     template = vm.template(settings, suite) if vms else None
