@@ -61,8 +61,12 @@ CAMPAIGNS = {
         ],
     ),
     "released": Campaign(
-        "A cluster that an earlier release built keeps running, and can be restored and repaired",
-        [Part(released.rows, released.MACHINES, {"1-8": 20}, released.SETUP)],
+        "A cluster of the last release keeps running, and its backups and unfinished operations still work",
+        [
+            Part(released.rows, released.WITH_VIP, {"1-8": 30, "1,11-12": 35}, released.SETUP),
+            Part(released.rows, released.WITH_PROXIES, {"101-108": 30, "101,111-112": 35}, released.SETUP),
+        ],
+        is_relinked=True,
     ),
     "quick-start": Campaign(
         "The README's cluster grows, is upgraded, loses machines and is restored",
@@ -216,7 +220,7 @@ CAMPAIGNS = {
             Part(
                 power_cuts.rows,
                 RACK,
-                {"1-12,20-21,30-31,40-41,50-51,60-63,70-72": 80, "80-83": 12},
+                {"1-12,20-21,30-31,40-41,50-51,60-63,70-72": 80, "80-83": 12, "90-95": 20},
                 power_cuts.SETUP,
                 options=SEED,
             )

@@ -13,11 +13,14 @@ import random
 from dataclasses import dataclass
 from enum import Enum
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import PACKET_FILTER, PACKET_FILTER_DROP_IN
+
 PLANE, WORKER = "cp1", "w1"
 RACK = (PLANE, WORKER)
 # Two cores fit only one control plane in a VM, so the other machines of the HA cluster are containers.
 THIRD_PLANE = "cp3"
-HA = ("lb1", PLANE, "cp2", THIRD_PLANE, WORKER)
+PLANES = (PLANE, "cp2", THIRD_PLANE)
+HA = ("lb1", *PLANES, WORKER)
 KUBERNETES, CONTAINERD = "/etc/kubernetes", "/var/lib/containerd"
 PKI, MANIFESTS = f"{KUBERNETES}/pki", f"{KUBERNETES}/manifests"
 BACKUPS = "/var/backups/kubernetes"
@@ -167,6 +170,25 @@ JOIN = Operation(
             (0, 3),
             Awaited.API,
         ),
+    ),
+)
+DEFAULT_SITE = Operation(
+    "site",
+    (),
+    (
+        Window(
+            "while it installs a node's packet filter",
+            (THIRD_PLANE,),
+            written(PACKET_FILTER, PACKET_FILTER_DROP_IN),
+            (0, 0.3),
+        ),
+        Window(
+            "while it configures that node's proxy",
+            (THIRD_PLANE,),
+            written("/etc/haproxy/kube-ca.crt", "/etc/haproxy/kube-api.lua"),
+            (0, 0.5),
+        ),
+        *JOIN.windows,
     ),
 )
 BACKUP = Operation(

@@ -1,49 +1,69 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Operate a cluster built by the last release from this checkout, with no kube_version in the inventory."""
+"""Operate a cluster that the last release has built, with that release's bundle and no kube_version in the inventory.
+
+With --keep, it can resume at any step.
+"""
 
 from __future__ import annotations
 
-import json
 import os
+import shutil
+import time
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from pathlib import Path
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from bench.stats import restarted
-from lab import inventory, nodes
+from lab import bundle, inventory, nodes
+from lab.releases import RELINKED, release
 from lab.settings import CHECKOUT
 from lab.shell import output
-from tests.e2e.support import MINUTES, PLAYBOOK, Run, Site, first_errors, run_in_time
-from tests.e2e.upgrading import members
-from tests.faults.recovery.restore import SNAPSHOT, RestoreCampaign
+from tests.e2e.support import Run, Site, first_errors
+from tests.e2e.upgrading import members, watched
+from tests.e2e.workload import Workload
+from tests.faults.networking.proxy_lab import require
+from tests.faults.recovery.restore import RestoreCampaign
+from tests.faults.security.rotate_ca import PKI, no_remains
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import lose, newest_backup, save_output, save_text
+from tests.faults.support.cases import BACKUPS, containers, lose, newest_backup, observed, save_output
+from tests.faults.support.killing import KilledRun, Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.steps import (
-    problem_of,
-    refused,
-)
-from tests.lanes import KUBE_VERSION_BEFORE
+from tests.faults.support.steps import outcome, problem_of, refused
+from tests.lanes import KUBE_VERSION
 
-MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
-PLANES = MACHINES[1:4]
+PLANES, WORKER = ("cp1", "cp2", "cp3"), "w1"
+WITH_PROXIES, WITH_VIP = (*PLANES, WORKER), ("lb1", *PLANES, WORKER)
 KEPT, LOST = "before-the-backup", "after-the-backup"
-RELEASE = "b23d1f26"
+RELEASE, FLANNEL = "b1c059dc", "0.28.4"
 # Older than the default, as it would be after updating the collection.
-VERSION = KUBE_VERSION_BEFORE
+VERSION = RELINKED
+BUNDLE_SUFFIX = f"-{RELEASE}"
+# The changelog's upgrade step for a bundle of that release.
+OLD_BUNDLE = f"kube_flannel_version={FLANNEL}"
+# After a reload, the old HAProxy process keeps its connections for a minute.
+RELOAD_SECONDS = 70
+THE_END = Point("the end", r"(?!)")
+UPGRADING = Point("kubeadm upgrades the second node", r"TASK .*upgrade \| Run kubeadm upgrade node", 8, nth=2)
+SIGNING = Point("the second node signs with the new key", r"TASK \[Control planes \| Replace the files", 6, nth=5)
 SETUP = (
-    "1 load balancer, 3 control planes and 1 worker. The inventory has no `kube_version`, and the cluster is older "
-    "than the default. After each run, every kubelet and API server must still have the original version. Restarts "
-    "are found by comparing the process IDs and start times of all services."
+    "Three control plane nodes and a worker, behind a load balancer or, from step 101, with local proxies. The "
+    "inventory has no `kube_version`, and the cluster is older than the default. After each run, every kubelet and API "
+    "server must still have the original version. Restarts are found by comparing the process IDs and start times."
 )
 
 
 class ReleasedCampaign:
     def __init__(self, site: Site) -> None:
         self.site = site
-        site.version = ""
+        site.version, site.passes_version = VERSION, False
+        site.cluster.proxy_node = WORKER if site.settings.routed else ""
+        self.workload = Workload(site)
+        self.collections = site.cluster.work / "released"
+        self.checkout = self.collections / "ansible_collections" / "quorum" / "kubeadm"
+        self.backup = site.cluster.work / "released-backup"
 
     def play(self, playbook: str, *variables: str) -> Run:
         words = (word for variable in variables for word in ("-e", variable))
@@ -51,115 +71,158 @@ class ReleasedCampaign:
         save_output(f"released-{playbook}", run)
         return run
 
-    @property
-    def collections(self) -> Path:
-        return self.site.work / "released"
-
-    @property
-    def checkout(self) -> Path:
-        return self.collections / "ansible_collections" / "quorum" / "kubeadm"
-
-    def play_released(self, playbook: str, *arguments: str) -> str:
-        """Run a playbook of the release. Returns its problem, or ""."""
-        env = {
-            **os.environ,
-            "ANSIBLE_CONFIG": str(self.checkout / "ansible.cfg"),
-            "ANSIBLE_COLLECTIONS_PATH": str(self.collections),
-            "ANSIBLE_SSH_CONTROL_PATH_DIR": str(self.site.work),
-            "ANSIBLE_NOCOLOR": "1",
-        }
-        argv = [str(PLAYBOOK), f"quorum.kubeadm.{playbook}", "-i", str(self.site.inventory), *arguments]
-        done = run_in_time(argv, env, 60 * MINUTES)
-        save_text(f"released-{RELEASE}-{playbook}", done.stdout)
-        return (first_errors(done.stdout) or f"status {done.returncode}") if done.returncode else ""
+    def play_released(self, playbook: str, *variables: str, killed_at: Point = THE_END) -> KilledRun:
+        """Run a playbook of the release, which cannot load anything from this checkout."""
+        run = kill_at(
+            self.site,
+            f"quorum.kubeadm.{playbook}",
+            killed_at,
+            *(word for variable in variables for word in ("-e", variable)),
+            ANSIBLE_CONFIG=str(self.checkout / "ansible.cfg"),
+            ANSIBLE_COLLECTIONS_PATH=str(self.collections),
+            ANSIBLE_COLLECTIONS_SCAN_SYS_PATH="false",
+        )
+        save_output(f"released-{RELEASE}-{playbook}", run)
+        is_expected = not run.status if killed_at is THE_END else run.reached
+        require(is_expected, f"{playbook} of {RELEASE} ended with status {run.status}. {first_errors(run.text)}")
+        return run
 
     def build(self) -> str:
-        self.site.cluster.recreate()
-        archive = self.site.work / "released.tar"
+        site, archive = self.site, self.site.work / "released.tar"
+        shutil.rmtree(self.collections, ignore_errors=True)
         self.checkout.mkdir(parents=True)
         output(["git", "-C", CHECKOUT, "archive", "--output", archive, RELEASE])
         output(["tar", "-xf", archive, "-C", self.checkout])
-        return self.play_released("site", "-e", f"kube_version={VERSION}")
+        for version in (VERSION, KUBE_VERSION):
+            bundle.make_bundle(site.settings.cache, replace(release(version), flannel=FLANNEL), BUNDLE_SUFFIX)
+        site.cluster.recreate()
+        directory = {"kube_bundle_dir": "/srv/bundles/{{ kube_version }}" + BUNDLE_SUFFIX}
+        inventory.write_variables(site.inventory / "bundle.json", directory)
+        self.play_released("site")
+        self.workload.start(release(VERSION).test_image)
+        return ""
 
     def back_up(self) -> str:
         self.site.kubectl("create", "secret", "generic", KEPT, "--from-literal=a=b")
-        problem = self.play_released("backup_etcd")
+        self.play_released("backup_etcd")
         self.site.kubectl("create", "secret", "generic", LOST, "--from-literal=a=b")
-        return problem
-
-    def restore_etcd(self) -> str:
         host, path = newest_backup(self.site, PLANES, "db")
-        self.site.on(host, "install", "-D", "-m", "0600", path, SNAPSHOT)
-        etcd = RestoreCampaign(self.site)
-        run = self.play("restore_etcd", f"snapshot={SNAPSHOT}", etcd.acknowledgement("released"))
-        if problem := run.problem() or etcd.same_hash():
-            return problem
+        shutil.rmtree(self.backup, ignore_errors=True)
+        self.backup.mkdir()
+        for name in self.site.on(host, "sh", "-c", f"ls {path.removesuffix('db')}*").split():
+            self.site.save(self.backup / os.path.basename(name), host, f"cat {name}")
+        return ""
+
+    def restarts_nothing(self) -> str:
+        """The first `site` may write files and reload HAProxy. The second must change nothing."""
+        cluster = self.site.cluster
+        before, pods = cluster.processes(), containers(self.site)
+        require(all(before.values()), f"a machine has no process, so nothing is tested: {before}")
+        with watched(self.site, self.workload, "released") as seen:
+            problem = self.keeps_version("site")
+            time.sleep(RELOAD_SECONDS)
+        after = cluster.processes()
+        # A reload keeps HAProxy's master, which is its oldest process.
+        for processes in (*before.values(), *after.values()):
+            processes["haproxy"] = sorted(processes.get("haproxy", []), key=lambda process: process[::-1])[:1]
+        problems = [problem or problem_of(self.play("site"), unchanged=True), *seen.problems]
+        problems += [f"restarted: {process}" for process in restarted(before, after)]
+        problems += [] if containers(self.site) == pods else ["a pod of the worker has restarted"]
+        return outcome(problems, observed(seen))
+
+    def keeps_version(self, playbook: str, *variables: str) -> str:
+        return problem_of(self.play(playbook, *variables)) or self.other_versions(VERSION)
+
+    def versions(self) -> list[str]:
+        """The versions of the kubelets and the API servers."""
+        kubelets = self.site.kubectl("get", "nodes", "-o", "jsonpath={.items[*].status.nodeInfo.kubeletVersion}")
+        images = "jsonpath={.items[*].spec.containers[*].image}"
+        servers = self.site.kubectl("-n", "kube-system", "get", "pods", "-l", "component=kube-apiserver", "-o", images)
+        return [word.rpartition(":")[2].removeprefix("v") for word in (*kubelets.split(), *servers.split())]
+
+    def other_versions(self, version: str) -> str:
+        found = self.versions()
+        return "" if found == [version] * (len(WITH_PROXIES) + len(PLANES)) else f"versions: {found}"
+
+    def backup_file(self, suffix: str) -> Path:
+        (path,) = self.backup.glob(f"*.{suffix}")
+        return path
+
+    def other_objects(self) -> str:
         found = self.site.kubectl("get", "secrets", "-o", "name").split()
         return "" if found == [f"secret/{KEPT}"] else f"not the objects of the backup: {found}"
 
-    def restarts_nothing(self) -> str:
-        """The first `site` may write files, but must restart no process. The second must change nothing."""
-        before = self.site.cluster.processes()
-        if silent := [name for name, processes in before.items() if not processes]:
-            return f"no process was found on {', '.join(silent)}, so nothing was tested"
-        if problem := self.keeps_version("site") or problem_of(self.play("site"), unchanged=True):
-            return problem
-        found = restarted(before, self.site.cluster.processes())
-        return f"restarted: {', '.join(found)}" if found else ""
-
-    def keeps_version(self, playbook: str, *variables: str) -> str:
-        """Check that every kubelet and API server still has the original version after a run. Returns any problem."""
-        if problem := problem_of(self.play(playbook, *variables)):
-            return problem
-        listed = json.loads(self.site.kubectl("get", "nodes", "-o", "json"))["items"]
-        found = [node["status"]["nodeInfo"]["kubeletVersion"] for node in listed]
-        images = "jsonpath={.items[*].spec.containers[*].image}"
-        servers = self.site.kubectl("-n", "kube-system", "get", "pods", "-l", "component=kube-apiserver", "-o", images)
-        found += [image.rpartition(":")[2] for image in servers.split()]
-        return "" if found == [f"v{VERSION}"] * (len(MACHINES[1:]) + len(PLANES)) else f"versions: {found}"
+    def restore_etcd(self) -> str:
+        snapshot, etcd = f"snapshot={BACKUPS}/{self.backup_file('db').name}", RestoreCampaign(self.site)
+        run = self.play("restore_etcd", snapshot, etcd.acknowledgement("released", snapshot))
+        return run.problem() or etcd.same_hash() or self.other_objects()
 
     def replace(self) -> str:
         before = members(self.site)
-        lose(self.site, "cp1")
-        if problem := self.keeps_version("replace_node", "nodes=cp1"):
+        lose(self.site, "cp3")
+        if problem := self.keeps_version("replace_node", "nodes=cp3"):
             return problem
         after = members(self.site)
         new = [name for name in after if after[name] != before.get(name)]
-        return "" if set(after) == set(before) and new == ["cp1"] else f"members: {after}, before: {before}"
+        return "" if set(after) == set(before) and new == ["cp3"] else f"members: {after}, before: {before}"
 
-    def restore(self) -> str:
-        if problem := self.play("backup_etcd").problem():
-            return problem
-        host, path = newest_backup(self.site, PLANES, "db")
-        stem = os.path.basename(path).removesuffix(".db")
-        files = {suffix: self.site.work / f"{stem}.{suffix}" for suffix in ("db", "json", "pki.tar.gz")}
-        for target in files.values():
-            self.site.save(target, host, f"cat {os.path.dirname(path)}/{target.name}")
+    def restore_cluster(self) -> str:
         nodes.recreate(self.site.settings, list(PLANES))
         inventory.write(self.site.settings, self.site.inventory)
         confirmation = f"confirm=lost-{','.join(PLANES)}"
-        given = (f"snapshot={files['db']}", f"pki_archive={files['pki.tar.gz']}")
+        given = (f"snapshot={self.backup_file('db')}", f"pki_archive={self.backup_file('pki.tar.gz')}")
         # The manifest may be missing. Without the confirmation, the run stops after it has read the version.
-        manifest = files["json"].rename(self.site.work / "manifest")
-        if problem := refused(self.play("restore_cluster", *given), f"using {VERSION}, the version of the snapshot"):
-            return problem
-        manifest.rename(files["json"])
-        return self.keeps_version("restore_cluster", *given, confirmation)
+        manifest = self.backup_file("json")
+        hidden = manifest.rename(self.backup.with_suffix(".manifest"))
+        problem = refused(self.play("restore_cluster", *given), f"using {VERSION}, the version of the snapshot")
+        hidden.rename(manifest)
+        problem = problem or self.keeps_version("restore_cluster", *given, confirmation, OLD_BUNDLE)
+        return problem or self.other_objects()
 
-    def steps(self) -> Steps:
-        asks = ("upgrade needs a target version", f"the cluster runs {VERSION}")
+    def finish_upgrade(self) -> str:
+        target = f"kube_version={KUBE_VERSION}"
+        self.play_released("upgrade", target, killed_at=UPGRADING)
+        require(set(self.versions()) == {VERSION, KUBE_VERSION}, f"the upgrade is not half done: {self.versions()}")
+        self.site.version = KUBE_VERSION
         return (
-            (f"`site` of {RELEASE} with `-e kube_version={VERSION}`", self.build),
-            (f"`backup_etcd` of {RELEASE}", self.back_up),
-            ("`upgrade` asks for a target and changes nothing", lambda: refused(self.play("upgrade"), *asks)),
-            ("`site` restarts no process, and then changes nothing", self.restarts_nothing),
-            (f"`restore_etcd` of the backup of {RELEASE}", self.restore_etcd),
-            ("`replace_node` for a lost cp1", self.replace),
-            ("`verify`", lambda: self.keeps_version("verify")),
-            ("`backup_etcd`, then `restore_cluster` after the loss of all control planes", self.restore),
+            refused(self.play("upgrade", target), "kube_flannel_version")
+            or problem_of(self.play("upgrade", target, OLD_BUNDLE))
+            or self.other_versions(KUBE_VERSION)
         )
+
+    def finish_rotation(self) -> str:
+        def authorities() -> list[str]:
+            return pem.fingerprints(self.site.on(self.site.admin, "cat", f"{PKI}/ca.crt"))
+
+        before, self.site.version = authorities(), KUBE_VERSION
+        self.play_released("rotate_ca", "rotate=ca", killed_at=SIGNING)
+        # The campaign itself has just used the old credentials.
+        for drop in ((), ("rotate_drop=true", "rotate_force=true")):
+            if problem := problem_of(self.play("rotate_ca", "rotate=ca", *drop)):
+                return problem
+        after = authorities()
+        return no_remains(self.site) if len(after) == 1 and after != before else f"the CA is {after}, and was {before}"
+
+    def groups(self) -> dict[int, Steps]:
+        asks = ("upgrade needs a target version", f"the cluster runs {VERSION}")
+        return {
+            1: [
+                (f"`site` of {RELEASE} with `-e kube_version={VERSION}`, and a workload", self.build),
+                (f"`backup_etcd` of {RELEASE}", self.back_up),
+                ("`upgrade` asks for a target and changes nothing", lambda: refused(self.play("upgrade"), *asks)),
+                ("`site` under the prober restarts nothing, and then changes nothing", self.restarts_nothing),
+                ("`restore_etcd` of that backup", self.restore_etcd),
+                ("`replace_node` for a lost cp3", self.replace),
+                ("`verify`", lambda: self.keeps_version("verify")),
+                ("`restore_cluster` from that backup, after the loss of all control plane nodes", self.restore_cluster),
+            ],
+            11: [
+                (f"`upgrade` of {RELEASE} is killed half-way, and this checkout finishes it", self.finish_upgrade),
+                (f"`rotate_ca` of {RELEASE} is killed half-way, and this checkout finishes it", self.finish_rotation),
+            ],
+        }
 
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
-    for row in numbered_steps.run(site, {1: ReleasedCampaign(site).steps()}, only):
-        yield replace(row, kubernetes=VERSION)
+    site.settings = site.cluster.settings = replace(site.settings, routed=not site.haproxy_nodes)
+    return numbered_steps.run(site, ReleasedCampaign(site).groups(), only)

@@ -4,8 +4,8 @@
 """Cuts the power at seeded points of every operation that writes keys, software or data, and just after its success.
 
 The run ends with the cut. Its rerun gets the next cut, and the last rerun must succeed. The campaign stops at the first
-failure, and can resume at that step. Once step 12 has passed, the groups from 20 to 70 can run in any order. Step 80
-replaces the lab with an HA cluster:
+failure, and can resume at that step. Once step 12 has passed, the groups from 20 to 70 can run in any order. Steps 80
+and 90 replace the lab with HA clusters:
 
     python3 -m tests.faults power-cuts --keep --points 1-12
     python3 -m tests.faults power-cuts --keep --points 60-63
@@ -19,16 +19,18 @@ import contextlib
 import json
 import re
 import time
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import partial
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import PACKET_FILTER_TABLE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.host_lock_file import LOCK_FILE
+from bench.health import BACKENDS
 from lab import faults
 from lab.errors import LabError
 from tests.e2e.support import Run, Site
 from tests.faults.runs.anywhere import LOCKED, last_task
 from tests.faults.support import cut_points
-from tests.faults.support.cut_points import BACKUPS, PKI, PLANE, Awaited, CutPoint, Operation, Window
+from tests.faults.support.cut_points import BACKUPS, PKI, PLANE, PLANES, Awaited, CutPoint, Operation, Window
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Failed, Passed, StepAction, problem_of
 from tests.faults.vms import api_ledger
@@ -63,9 +65,9 @@ ATTEMPTS, RETRY_SECONDS = 3, 20
 SETUP = (
     "One control plane and one worker in VMs, installed from the mock upstream's packages by a sudo user. From "
     "step 80 on, the VM is the third control plane of a cluster of containers, installed from the bundle. A cut "
-    f"loses the page cache, and the kernels delay their writeback by {WRITEBACK_MINUTES} minutes. The rerun after "
-    "a cut is the next step. No acknowledged write or finished backup may be lost, and only `rotate_ca` may change "
-    "a CA."
+    f"loses a VM's page cache, whose writeback is delayed by {WRITEBACK_MINUTES} minutes. A container only loses its "
+    "processes. The rerun after a cut is the next step. No acknowledged write or finished backup may be lost, and "
+    "only `rotate_ca` may change a CA."
 )
 
 
@@ -146,9 +148,9 @@ class PowerCuts:
         with self.prepare(operation):
             return problem_of(self.play(operation)[0])
 
-    def cut_after(self, operation: Operation, check: Callable[[Run], str] = lambda _run: "") -> str:
-        """Complete the operation, and cut the power of all VMs at once. They must come back without any repair."""
-        vms = self.cluster.vms()
+    def cut_after(self, operation: Operation, check: Callable[[Run], str], machines: Sequence[str] = ()) -> str:
+        """Complete the operation, and cut the power of these machines or of all VMs. They must need no repair."""
+        machines = machines or self.cluster.vms()
         with self.prepare(operation):
             run, _cause = self.play(operation)
             if problem := problem_of(run) if operation.verifies else run.problem():
@@ -156,8 +158,8 @@ class PowerCuts:
             if operation is cut_points.RESTORE:
                 # The restored etcd must keep its first write too.
                 self.finish_restore()
-            faults.kill(self.site.settings, vms)
-        self.cluster.boot(vms, Awaited.NODES)
+            faults.kill(self.site.settings, machines)
+        self.cluster.boot(machines, Awaited.NODES)
         if not self.cluster.is_serving():
             return "the API has not come back"
         return self.cluster.verify() or check(run) or self.check_keys() or self.check_data()
@@ -227,6 +229,12 @@ class PowerCuts:
         is_same = self.cluster.on(cut_points.THIRD_PLANE, KEYS) == self.cluster.on(PLANE, KEYS)
         return "" if is_same else f"{cut_points.THIRD_PLANE} has other keys than {PLANE}"
 
+    def check_filters_and_proxies(self, run: Run) -> str:
+        script = f"nft list table {PACKET_FILTER_TABLE} >/dev/null && {BACKENDS}"
+        # HAProxy also prints a line for the backend itself.
+        wrong = [name for name in PLANES if self.cluster.on(name, script) != str(len(PLANES) + 1)]
+        return f"not all backends are up on {', '.join(wrong)}" if wrong else self.check_joined_keys(run)
+
     def cuts_during(self, operation: Operation) -> list[tuple[str, StepAction]]:
         return [
             (f"cut in `{operation.playbook}`, {window.name}", partial(self.cut_during, operation, window))
@@ -260,6 +268,14 @@ class PowerCuts:
             80: [
                 ("fresh machines for three control planes, the last of them in a VM", self.cluster.create_ha),
                 *self.chain(cut_points.JOIN, self.check_joined_keys),
+            ],
+            90: [
+                ("fresh machines with local proxies and the packet filter", self.cluster.create_default),
+                *self.cuts_during(cut_points.DEFAULT_SITE),
+                (
+                    "cut of all control plane nodes just after `site` has succeeded, and `verify` passes",
+                    partial(self.cut_after, cut_points.DEFAULT_SITE, self.check_filters_and_proxies, PLANES),
+                ),
             ],
         }
 

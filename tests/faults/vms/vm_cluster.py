@@ -22,7 +22,7 @@ from lab.settings import Settings
 from lab.shell import parallel, wait_for
 from tests.e2e.holds import hold_problems
 from tests.e2e.support import Site
-from tests.faults.support.cut_points import HA, PLANE, RACK, THIRD_PLANE, Awaited
+from tests.faults.support.cut_points import HA, PLANE, PLANES, RACK, THIRD_PLANE, Awaited
 from tests.faults.support.logged_campaign import LoggedCampaign
 from tests.faults.support.steps import problem_of
 
@@ -34,6 +34,13 @@ VERIFY_ATTEMPTS = 2
 # The HA cluster's VM links /var/lib/kubelet to this directory, as operators do to move it to a larger disk.
 KUBELET_DATA = "/var/kubelet-data"
 BOOT_ID = "cat /proc/sys/kernel/random/boot_id"
+# The settings of `init` that write files on the nodes.
+QUICK_START = {
+    "kube_vip": "",
+    "kube_local_proxy": True,
+    "kube_host_packet_filter": True,
+    "kube_kubelet_serving_certificates": True,
+}
 
 
 @dataclass
@@ -104,6 +111,14 @@ class VmCluster(LoggedCampaign):
         self.on(THIRD_PLANE, f"mkdir {KUBELET_DATA} && ln -sT {KUBELET_DATA} /var/lib/kubelet && sync")
         return ""
 
+    def create_default(self) -> str:
+        """Replace the lab with the quick start's three machines. They install from the bundle."""
+        self.remove()
+        nodes.up(self.site.settings, PLANES, vms=[THIRD_PLANE])
+        inventory.write(self.site.settings, self.site.inventory, QUICK_START)
+        self.on_each("sync")
+        return ""
+
     def vms(self) -> tuple[str, ...]:
         return tuple(sorted(name for name, container in containers(self.site.settings).items() if container.vm))
 
@@ -116,10 +131,10 @@ class VmCluster(LoggedCampaign):
         return dict(zip(names, parallel(lambda name: self.on(name, script), names), strict=True))
 
     def stopped(self) -> list[str]:
-        vms = {name: container for name, container in containers(self.site.settings).items() if container.vm}
-        if not vms:
+        if not self.vms():
             raise LabError("The lab has no VM.", "Run the step that creates the machines, with --keep")
-        return sorted(name for name, container in vms.items() if not container.running)
+        existing = containers(self.site.settings)
+        return sorted(name for name, container in existing.items() if container.node.group and not container.running)
 
     def wait_until_off(self, names: Collection[str]) -> None:
         wait_for("The power-off", lambda: set(names) <= set(self.stopped()), 180, pause=0.5)

@@ -31,10 +31,10 @@ TASK = "TASK [Add | Add the key] ****"
 
 
 def test_the_steps_cut_every_operation_during_its_run_and_after_it(tmp_path: Path) -> None:
-    cluster = SimpleNamespace(site=None, directory=tmp_path, create=None, create_ha=None)
+    cluster = SimpleNamespace(site=None, directory=tmp_path, create=None, create_ha=None, create_default=None)
     groups = power_cuts.PowerCuts(cluster, 7).groups()
     cuts = [name for group in groups.values() for name, _action in group if name.startswith("cut ")]
-    assert len(cuts) >= 27
+    assert len(cuts) >= 32
     for playbook in {operation.playbook for operation in OPERATIONS}:
         assert any(name.startswith(f"cut in `{playbook}`") for name in cuts)
         assert any(name.startswith(f"cut just after `{playbook}`") for name in cuts)

@@ -16,9 +16,10 @@ from tests.faults.reports import history, report, summary
 from tests.faults.reports.attempts import Attempt
 from tests.faults.reports.history import History
 from tests.faults.reports.storing import store
+from tests.faults.support.campaign import Campaign, Part
 
 MACHINE = {"cores": 2, "processor": "p", "memory_gib": 1.0, "system": "s", "kernel": "k"}
-ALL = tuple(CAMPAIGNS["released"].steps)
+ALL = tuple(range(1, 9))
 
 
 def step(number: int, problem: str = "", note: str = "") -> dict[str, Any]:
@@ -69,11 +70,12 @@ PASSED = results(*map(step, ALL), commit="abc")
     ],
 )
 def test_a_row_claims_a_result_only_for_the_code_that_ran(
-    data: dict[str, Any], current: str, attempts: list[Attempt], cells: str
+    monkeypatch: pytest.MonkeyPatch, data: dict[str, Any], current: str, attempts: list[Attempt], cells: str
 ) -> None:
+    monkeypatch.setitem(CAMPAIGNS, "released", Campaign("A claim", [Part(iter, (), {"1-8": 8}, "")]))
     known = History("head", {"released": current} if current else {})
     page = summary.render({"released": data}, known, {"released": attempts})
-    assert f"| `released` | {CAMPAIGNS['released'].proves} | {cells} |\n" in page
+    assert f"| `released` | A claim | {cells} |\n" in page
     assert page.count("| - | - | Not run yet") == len(CAMPAIGNS) - 1
     assert page.count("Not in the release set: ") == 2
 
