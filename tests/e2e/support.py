@@ -9,6 +9,7 @@ import base64
 import json
 import os
 import re
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -16,6 +17,7 @@ import threading
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -33,6 +35,7 @@ from tests.e2e.observer import ADMIN_CONF, Observer, connect
 from tests.lanes import KUBE_VERSION, TEST_LAB
 
 PLAYBOOK = Path(sys.executable).parent / "ansible-playbook"
+LOGS = CHECKOUT / ".build" / "logs"
 MINUTES = 25
 TASK = re.compile(r"^TASK \[(.*)\]", re.MULTILINE)
 TOKEN = re.compile(r"\b[a-z0-9]{6}\.[a-z0-9]{16}\b")
@@ -81,6 +84,14 @@ def first_errors(text: str) -> str:
     """Return the first errors in a playbook's output, shortened to fit a table."""
     failing = [line for line in text.splitlines() if line.startswith(("FATAL", "fatal:", "[ERROR]", "FAIL"))]
     return " ".join(failing[:2])[:300]
+
+
+def save_run(argv: Sequence[str], text: str) -> None:
+    """Keep the command line and the output of a playbook in .build/logs/runs, under the time at which it ended."""
+    path = LOGS / "runs" / f"{datetime.now(UTC):%m%d-%H%M%S}-{Path(argv[1]).name.removesuffix('.yml')}.log"
+    path.parent.mkdir(parents=True, exist_ok=True)
+    with path.open("a", encoding="utf-8") as stream:
+        stream.write(f"$ {shlex.join(argv)}\n{text}")
 
 
 def run_in_time(argv: list[str], env: dict[str, str], seconds: float) -> subprocess.CompletedProcess[str]:
@@ -180,6 +191,7 @@ class Site:
             argv += arguments
             # The old name reaches only verify, so a test can still pass output_file to diff.
             ended = run_in_time([*argv, "-e", f"verify_output_file={verify}"], env, 60 * self.minutes)
+            save_run(argv, ended.stdout)
             return Run(ended.returncode, ended.stdout, _read(budget), _read(verify).get("verify", {}))
 
     def on(self, node: str, *argv: str) -> str:

@@ -36,7 +36,7 @@ from tests.faults.addons import addons_apps as apps
 from tests.faults.addons import addons_availability, addons_example, addons_thanos
 from tests.faults.recovery.restore import RESTORE, SNAPSHOT, RestoreCampaign
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import newest_backup, save_output, save_text
+from tests.faults.support.cases import newest_backup, save_text
 from tests.faults.support.killing import kill_when
 from tests.faults.support.numbered_steps import NumberedStep, Steps, running_version
 from tests.faults.support.steps import Passed, StepAction, problem_of, refused
@@ -106,7 +106,7 @@ class AddonCampaign:
             ],
             10: [
                 ("`site` adds Velero and Argo Rollouts", self.install_all),
-                ("`site` again: nothing changes", lambda: problem_of(self.play("again", "site.yml"), unchanged=True)),
+                ("`site` again: nothing changes", lambda: problem_of(self.site.play("site.yml"), unchanged=True)),
                 ("a bad canary is aborted while the old pods keep serving", self.canary),
                 ("a namespace with a volume is backed up, deleted and restored byte for byte", self.restored),
             ],
@@ -131,11 +131,6 @@ class AddonCampaign:
         versions = dict.fromkeys((self.site.version, *self.later_versions))
         site = self.site
         addons.prepare(site.settings, names, list(versions), site.inventory, settings or {}, network=self.network)
-
-    def play(self, label: str, playbook: str, *arguments: str) -> Run:
-        run = self.site.play(playbook, *arguments)
-        save_output(f"addons-{label}", run)
-        return run
 
     def apply(self, *objects: apps.Object) -> None:
         script = 'printf %s "$1" | kubectl --kubeconfig /etc/kubernetes/admin.conf apply -f -'
@@ -199,11 +194,11 @@ class AddonCampaign:
             self.recreate_machines()
             inventory.write(self.site.settings, self.site.inventory)
         self.choose(addons.WEB)
-        return self.installed("web", addons.WEB)
+        return self.installed(addons.WEB)
 
-    def installed(self, label: str, names: Sequence[str]) -> str:
+    def installed(self, names: Sequence[str]) -> str:
         """Run site. Its verify must pass without a warning about these add-ons, and their records must be complete."""
-        if problem := problem_of(self.play(label, "site.yml")):
+        if problem := problem_of(self.site.play("site.yml")):
             return problem
         states = self.records()
         return "" if states == dict.fromkeys(names, "applied") else f"the add-on records: {states}"
@@ -232,7 +227,7 @@ class AddonCampaign:
 
     def install_all(self) -> str:
         self.choose(addons.ALL, SETTINGS)
-        return self.installed("all", addons.ALL)
+        return self.installed(addons.ALL)
 
     def killed(self) -> str:
         names = (*addons.WEB, "gateway-api", "gatekeeper")
@@ -241,7 +236,6 @@ class AddonCampaign:
         if started():
             return "Gatekeeper is already installed"
         run = kill_when(self.site, "site.yml", lambda: bool(started()))
-        save_output("addons-killed", run)
         if not run.reached:
             return f"site ended before it installed Gatekeeper: {run.text[-300:]}"
         state, templates = (
@@ -250,7 +244,7 @@ class AddonCampaign:
         )
         if state != "applying" or templates:
             return f"the point was not reached: the record is {state}, and the templates are {templates!r}"
-        return self.installed("finished", names)
+        return self.installed(names)
 
     def routes(self) -> str:
         self.deploy()
@@ -378,16 +372,16 @@ class AddonCampaign:
             names = self.field(CHART, "configmaps,pvc", ".items[*].metadata.name").split()
             return [*sorted(set(names) - {"kube-root-ca.crt"}), self.field(CHART, "configmap/kept", ".data.text")]
 
-        if problem := problem_of(self.play("chart-1", "site.yml", *first)):
+        if problem := problem_of(self.site.play("site.yml", *first)):
             return problem
-        check = self.play("chart-check", "site.yml", *second, "--check")
+        check = self.site.play("site.yml", *second, "--check")
         if check.status or not re.search(
             rf"prune.{{0,200}}ConfigMap {CHART}/old", check.text, re.IGNORECASE | re.DOTALL
         ):
             return check.problem() or "--check does not name the ConfigMap that is pruned"
         if found() != ["data", "kept", "old", "hello from 1.0.0"]:
             return f"after --check: {found()}"
-        if problem := problem_of(self.play("chart-2", "site.yml", *second)):
+        if problem := problem_of(self.site.play("site.yml", *second)):
             return problem
         if found() != ["data", "kept", "new", "hello from 2.0.0"]:
             return f"after the change: {found()}"
@@ -400,7 +394,7 @@ class AddonCampaign:
         installed = set(self.records()) - {name}
         entries = [entry for entry in addons.listed(self.site.inventory) if entry["name"] in installed]
         rest.write_text(json.dumps({"kube_addons": entries}))
-        return self.play(f"remove-{name}", REMOVE, "-e", f"@{rest}", "-e", f"addon={name} confirm=kubernetes")
+        return self.site.play(REMOVE, "-e", f"@{rest}", "-e", f"addon={name} confirm=kubernetes")
 
     def removal_refused(self) -> str:
         self.deploy()
@@ -421,16 +415,16 @@ class AddonCampaign:
 
     def restore_under_policy(self, mistake: Callable[[], object]) -> str:
         """Back up etcd, make the mistake, and restore the backup. The policy must be enforced before and after."""
-        if problem := self.policy() or self.play("backup", "playbooks/backup_etcd.yml").problem():
+        if problem := self.policy() or self.site.play("playbooks/backup_etcd.yml").problem():
             return problem
         mistake()
         host, path = newest_backup(self.site, [self.site.admin], "db")
         self.site.on(host, "install", "-D", "-m", "0600", path, SNAPSHOT)
-        acknowledgement = RestoreCampaign(self.site).acknowledgement("addons")
-        if problem := self.play("restore", RESTORE, "-e", f"snapshot={SNAPSHOT}", "-e", acknowledgement).problem():
+        acknowledgement = RestoreCampaign(self.site).acknowledgement()
+        if problem := self.site.play(RESTORE, "-e", f"snapshot={SNAPSHOT}", "-e", acknowledgement).problem():
             return problem
         self.wait("The policy", lambda: not self.policy())
-        return problem_of(self.play("restored", "playbooks/verify.yml"))
+        return problem_of(self.site.play("playbooks/verify.yml"))
 
     def removed(self) -> str:
         for name in (STORE, "availability"):
@@ -470,7 +464,7 @@ class AddonCampaign:
     def restored_elsewhere(self) -> str:
         names = (*addons.WEB, "velero")
         self.choose(names)
-        if problem := self.installed("velero", names):
+        if problem := self.installed(names):
             return problem
         self.wait("The backup in the bucket", self.backups)
         return self.restore(self.backups()[-1])
@@ -479,9 +473,8 @@ class AddonCampaign:
         self.recreate_machines()
         self.site.version, folder = KUBE_VERSION, self.site.work / "prod"
         vault = addons_example.write(self.site, MACHINES, folder)
-        for label, playbook in (("example", "site.yml"), ("example-backup", "playbooks/backup_etcd.yml")):
+        for playbook in ("site.yml", "playbooks/backup_etcd.yml"):
             run = self.site.play(playbook, *vault, inventory=folder)
-            save_output(f"addons-{label}", run)
             if run.status:
                 return run.problem()
         if self.records() != dict.fromkeys(addons_example.names(), "applied"):

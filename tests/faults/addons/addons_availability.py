@@ -30,7 +30,6 @@ from lab.releases import release
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
 from tests.faults.monitoring.drills import ALLOWED, FEW_REQUESTS, play_drill
-from tests.faults.support.cases import save_output
 from tests.faults.support.steps import Passed, StepAction, problem_of
 from tests.faults.support.web_traffic import WebTraffic
 from tests.lanes import KUBE_VERSION
@@ -108,9 +107,7 @@ def polling(sample: Callable[[], None], pause: float) -> AbstractContextManager[
 
 def play(site: Site, playbook: str, *arguments: str) -> Run:
     # The only API server goes down meanwhile, which the application must not notice either.
-    run = site.play(f"playbooks/{playbook}.yml", "-e", "allow_downtime=true", *arguments)
-    save_output(f"addons-{playbook}", run)
-    return run
+    return site.play(f"playbooks/{playbook}.yml", "-e", "allow_downtime=true", *arguments)
 
 
 def left_out(api: KubeApi) -> list[str]:

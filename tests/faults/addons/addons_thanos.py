@@ -33,7 +33,6 @@ from lab.shell import output, parallel
 from tests.e2e.support import Site
 from tests.faults.addons.addons_availability import connect, manifest
 from tests.faults.monitoring.alert_faults import WITH_ADDONS
-from tests.faults.support.cases import save_output
 from tests.faults.support.steps import Passed, StepAction
 from tests.monitoring.monitor import FIRING, RATE, RULES, SHORTEST_RATE, Monitor, unfilled
 from tests.promtool import promtool
@@ -76,9 +75,8 @@ def ask_thanos(monitor: Monitor, path: str, **parameters: str) -> Any:
 # Installation
 
 
-def play(site: Site, label: str, *, unchanged: bool = False) -> None:
+def play(site: Site, *, unchanged: bool = False) -> None:
     run = site.play("playbooks/monitoring.yml")
-    save_output(f"addons-thanos-{label}", run)
     if run.status or (unchanged and run.changed()):
         raise LabError(run.problem() or f"changed: {run.changed()}")
 
@@ -90,7 +88,7 @@ def enable(site: Site) -> None:
     # It has the S3 credentials.
     path.touch(mode=0o600)
     path.write_text(f"{text}\n", encoding="utf-8")
-    play(site, "enabled")
+    play(site)
 
 
 def unhealthy(site: Site) -> str:
@@ -124,7 +122,7 @@ def ensure(site: Site) -> None:
 def installed(site: Site) -> str:
     enable(site)
     wait_healthy(site)
-    play(site, "again", unchanged=True)
+    play(site, unchanged=True)
     return ""
 
 

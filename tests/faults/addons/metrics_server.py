@@ -15,7 +15,6 @@ from lab.releases import release
 from lab.shell import say, wait_for
 from tests.e2e.support import Run, Site
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import (
     problem_of,
@@ -71,21 +70,19 @@ class MetricsServerCampaign:
         addons.prepare(self.site.settings, ["metrics-server"], [KUBE_VERSION], self.site.work)
         return ""
 
-    def play(self, name: str, **changed: Any) -> Run:
-        run = self.site.play("site.yml", "-i", str(self.site.work / addons.INVENTORY_FILE), "-e", json.dumps(changed))
-        save_output(f"addons-{name}", run)
-        return run
+    def play(self, **changed: Any) -> Run:
+        return self.site.play("site.yml", "-i", str(self.site.work / addons.INVENTORY_FILE), "-e", json.dumps(changed))
 
     def unverified(self) -> str:
-        run = self.play("refused", kube_kubelet_serving_certificates=False)
+        run = self.play(kube_kubelet_serving_certificates=False)
         return refused(run, "verifies kubelet certificates", "kube_kubelet_serving_certificates: true")
 
     def install(self) -> str:
-        run = self.play("installed")
+        run = self.play()
         return problem_of(run) or self.row(run, "ok")
 
     def again(self) -> str:
-        return problem_of(self.play("again"), unchanged=True)
+        return problem_of(self.play(), unchanged=True)
 
     @staticmethod
     def row(run: Run, status: str) -> str:
@@ -138,7 +135,7 @@ class MetricsServerCampaign:
 
     def removed(self) -> str:
         """verify must print the command that removes the add-on, and that command must work."""
-        run = self.play("removed", kube_addons=[])
+        run = self.play(kube_addons=[])
         if problem := problem_of(run) or self.row(run, "warn"):
             return problem
         (row,) = [row for row in run.verify["rows"] if row["check"] == "add-ons"]

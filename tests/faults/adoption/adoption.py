@@ -25,12 +25,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions i
 from bench.probing import ASKED, WARM_UP, probing, report
 from lab import faults, nodes
 from tests.e2e.observer import ADMIN_CONF
-from tests.e2e.support import Run, Site
+from tests.e2e.support import Site
 from tests.faults.adoption import adoption_client, adoption_cluster
 from tests.faults.adoption.adoption_cluster import API_MANIFEST, EDITED_FLAG, KUBELET_FLAG, MACHINES, PLANE, WORKER
 from tests.faults.adoption.adoption_workload import LEDGER, SHOP, traffic
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
+from tests.faults.support.cases import play
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Failed, Passed, StepAction, problem_of, refused
@@ -68,12 +68,6 @@ SETUP = (
     "on the only worker, so it stops while that node is drained. A gap is the longest time without an answer, and "
     "the load is the host's five-minute average."
 )
-
-
-def play(site: Site, playbook: str, *arguments: str) -> Run:
-    run = site.play(f"playbooks/{playbook}.yml", *arguments, callback="default")
-    save_output(f"adoption-{playbook}{'-check' * ('--check' in arguments)}-{site.version}", run)
-    return run
 
 
 def _lines(site: Site, script: str) -> list[str]:

@@ -25,12 +25,12 @@ from lab.shell import run
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
 from tests.faults.adoption import adoption, adoption_ha_cluster
-from tests.faults.adoption.adoption import play, unchanged
+from tests.faults.adoption.adoption import unchanged
 from tests.faults.adoption.adoption_cluster import EXTRAS, PLANE, WORKER
 from tests.faults.adoption.adoption_ha_cluster import BALANCER, NODES, PLANES, PORT, lost_settings
 from tests.faults.operations import operations_drift
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import UNSEEN_SECONDS
+from tests.faults.support.cases import UNSEEN_SECONDS, play
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Failed, Passed, StepAction, problem_of
 

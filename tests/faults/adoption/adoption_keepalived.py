@@ -28,11 +28,10 @@ from lab.shell import parallel
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
 from tests.faults.adoption import adoption, adoption_cluster
-from tests.faults.adoption.adoption import play
 from tests.faults.adoption.adoption_cluster import EXTRAS, PLANE, PREFLIGHT, WAIT_SECONDS, shell
 from tests.faults.adoption.adoption_ha_cluster import PLANES
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import UNSEEN_SECONDS
+from tests.faults.support.cases import UNSEEN_SECONDS, play
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Failed, Passed, problem_of, refused
 from tests.hand_built_balancer import HAPROXY, KEEPALIVED, PASSWORD, PORT, balancer_files

@@ -33,7 +33,7 @@ from lab.podman import inside
 from lab.releases import release
 from tests.e2e.support import Site
 from tests.faults.adoption import adoption, adoption_ha, adoption_kubespray_cluster, adoption_workload
-from tests.faults.adoption.adoption import VIP_PORT, play, unchanged
+from tests.faults.adoption.adoption import VIP_PORT, unchanged
 from tests.faults.adoption.adoption_cluster import PLANE, WAIT_SECONDS, WORKER, shell
 from tests.faults.adoption.adoption_ha import UPGRADED
 from tests.faults.adoption.adoption_ha_cluster import OLD_SECRET, PLANES, PORT
@@ -49,7 +49,7 @@ from tests.faults.adoption.adoption_kubespray_cluster import (
     planes,
 )
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import UNSEEN_SECONDS
+from tests.faults.support.cases import UNSEEN_SECONDS, play
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Passed, StepAction, problem_of, refused

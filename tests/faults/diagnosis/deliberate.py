@@ -18,7 +18,6 @@ from tests.faults.diagnosis.diagnosis_faults import DEAD_API, PLANES, Fault, dro
 from tests.faults.diagnosis.diagnosis_unseen import restart, restore, rewrite
 from tests.faults.operations import operations
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep
 from tests.faults.support.steps import Failed, Passed, problem_of
 
@@ -64,7 +63,6 @@ def install(site: Site) -> str:
     inventory.write(site.settings, site.inventory, {"kube_vip": "", "kube_local_proxy": True})
     addons.prepare(site.settings, ["metallb"], [site.version], site.inventory, {})
     run = site.play("site.yml")
-    save_output("deliberate-site", run)
     if problem := problem_of(run):
         return problem
     diagnosis.run_scripts(site, [script for difference in DIFFERENCES for script in difference.create])

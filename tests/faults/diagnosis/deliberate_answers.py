@@ -15,7 +15,6 @@ from tests.e2e.support import Run, Site
 from tests.faults.diagnosis.diagnosis import VERIFY
 from tests.faults.diagnosis.diagnosis_faults import MANIFESTS
 from tests.faults.diagnosis.diagnosis_unseen import backup, rewrite
-from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import Passed, problem_of
 
@@ -57,10 +56,8 @@ def edited(site: Site, host: str, path: str, edit: str) -> Iterator[None]:
         site.on(host, "sh", "-c", f"cat {backup(path)} >{path} && rm {backup(path)}")
 
 
-def play(site: Site, label: str, playbook: str, *arguments: str) -> Run:
-    run = site.play(f"playbooks/{playbook}.yml", *arguments, callback="quorum.kubeadm.progress")
-    save_output(f"deliberate-{label}-{playbook}", run)
-    return run
+def play(site: Site, playbook: str, *arguments: str) -> Run:
+    return site.play(f"playbooks/{playbook}.yml", *arguments, callback="quorum.kubeadm.progress")
 
 
 def unless_refused(run: Run, words: str) -> str:
@@ -78,12 +75,12 @@ def emptied_key(site: Site) -> str:
         "drill": ["--check", "-e", "drill=control_plane nodes=cp2 kube_drill_allowed=true"],
     }
     with edited(site, "cp2", KEY, "d"):
-        problems = {name: unless_refused(play(site, "key", name, *options), KEY) for name, options in commands.items()}
+        problems = {name: unless_refused(play(site, name, *options), KEY) for name, options in commands.items()}
     return "; ".join(f"{name}: {problem}" for name, problem in problems.items() if problem)
 
 
 def previews(site: Site) -> str:
-    runs = [play(site, label, "site", "--check", "-e", json.dumps(values)) for label, values in SETTINGS.items()]
+    runs = [play(site, "site", "--check", "-e", json.dumps(values)) for values in SETTINGS.values()]
     *verified, changing_hosts = runs
     problem = "".join([*map(problem_of, verified), changing_hosts.problem()])
     return problem or Passed(f"{sum(map(len, SETTINGS.values()))} settings in {len(runs)} runs")
@@ -101,7 +98,7 @@ def without_become(site: Site) -> str:
     variables.parent.mkdir(exist_ok=True)
     variables.write_text("ansible_user: plain\nansible_become: false\n", encoding="utf-8")
     try:
-        run = play(site, "become", "verify", "-e", "verify_probe_pods=false")
+        run = play(site, "verify", "-e", "verify_probe_pods=false")
     finally:
         variables.unlink()
     failures = [row for row in run.verify.get("rows", ()) if row["status"] == "fail" and "blocked_by" not in row]
@@ -109,7 +106,7 @@ def without_become(site: Site) -> str:
 
 
 def refused(site: Site, playbook: str, option: str, words: str) -> str:
-    return unless_refused(play(site, "input", playbook, "--check", "-e", option), words)
+    return unless_refused(play(site, playbook, "--check", "-e", option), words)
 
 
 def steps(site: Site) -> Steps:

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import re
 import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import partial
@@ -28,7 +27,6 @@ from tests.faults.diagnosis import awkward, diagnosis_outage
 from tests.faults.diagnosis.diagnosis_faults import CASES, Fault, Script
 from tests.faults.operations import operations
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep
 from tests.faults.support.steps import Failed, Passed, problem_of
 
@@ -133,7 +131,6 @@ def describe(faults: Sequence[Fault], rows: Sequence[Row]) -> str:
 
 def report_of(site: Site, faults: Sequence[Fault]) -> list[Row]:
     run = site.play(VERIFY, "-e", f"verify_timeout={max(fault.timeout for fault in faults)}")
-    save_output("-".join(["diagnosis", *re.findall(r"\w+", faults[0].name)]), run)
     return list(run.verify.get("rows", []))
 
 

@@ -15,7 +15,6 @@ from typing import Any
 from lab import faults
 from tests.e2e.support import PRIVATE, Site
 from tests.faults.diagnosis.diagnosis_faults import MANIFESTS, PLANES
-from tests.faults.support.cases import save_output
 from tests.faults.support.steps import Passed
 
 DEAD = "w2"
@@ -40,14 +39,13 @@ def status_is_fast(site: Site) -> str:
 def read_status(site: Site) -> dict[str, Any]:
     path = site.work / "status.json"
     run = site.play("playbooks/status.yml", "-e", f"output_file={path}")
-    save_output("diagnosis-status", run)
     return {} if run.status else dict(json.loads(path.read_text(encoding="utf-8"))["status"])
 
 
 def read_bundle(site: Site) -> dict[str, str]:
     folder = Path(site.work, "bundle")
     folder.mkdir()
-    save_output("diagnosis-bundle", site.play("playbooks/support_bundle.yml", "-e", f"support_directory={folder}"))
+    site.play("playbooks/support_bundle.yml", "-e", f"support_directory={folder}")
     files: dict[str, str] = {}
     for path in folder.iterdir():
         with tarfile.open(path) as archive:

@@ -19,7 +19,6 @@ from tests.e2e.upgrading import GENTLY, Watched
 from tests.faults.nodes.losses import LossCampaign
 from tests.faults.recovery.recover_other import RecoveryCampaign
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
@@ -61,9 +60,7 @@ class ExternalEtcdCampaign:
 
     def play(self, playbook: str, count: int, *arguments: str) -> Run:
         inventory: Path = self.site.edit(members(count))
-        run = self.site.play(playbook, *self.arguments, *arguments, inventory=inventory)
-        save_output(f"external-{Path(playbook).stem}", run)
-        return run
+        return self.site.play(playbook, *self.arguments, *arguments, inventory=inventory)
 
     def converge(self, playbook: str, count: int, *arguments: str, unchanged: bool = False) -> str:
         """Run the playbook and return any problem. verify must report the etcd members that the inventory lists."""

@@ -21,7 +21,6 @@ from tests.e2e.support import Run, Site
 from tests.faults.first_use import cloud_kubelets, cloud_vms
 from tests.faults.first_use.cloud_stranger import CLOSED, NODE, PUBLISHED, unless_reaches
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep
 from tests.faults.support.steps import Passed, problem_of
 from tests.lanes import KUBE_VERSION
@@ -83,9 +82,7 @@ class CloudCampaign:
         site.version = version.recorded(site.inventory) or site.version
 
     def play(self, playbook: str, *arguments: str) -> Run:
-        run = self.site.play(f"playbooks/{playbook}.yml", *arguments, callback="quorum.kubeadm.progress")
-        save_output(f"cloud-{playbook}", run)
-        return run
+        return self.site.play(f"playbooks/{playbook}.yml", *arguments, callback="quorum.kubeadm.progress")
 
     def public(self, name: str) -> str:
         prefix, _dot, number = self.settings.node(name).address.rpartition(".")

@@ -20,7 +20,7 @@ from lab.conformance import PROGRAM, Suite
 from lab.errors import LabError
 from lab.podman import containers, inside
 from lab.shell import parallel, say
-from tests.e2e.support import Run, Site
+from tests.e2e.support import LOGS, Run, Site
 from tests.e2e.upgrading import GENTLY
 from tests.faults.install.conformance_specs import (
     FAILED,
@@ -38,7 +38,7 @@ from tests.faults.install.conformance_specs import (
     read_printed,
 )
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import LOGS, save_output, save_text
+from tests.faults.support.cases import save_text
 from tests.faults.support.numbered_steps import NumberedStep
 from tests.faults.support.steps import Recoverable, outcome, problem_of
 from tests.faults.upgrade import upgrades
@@ -98,7 +98,7 @@ class ConformanceCampaign:
         names = choose(known, self.focus)
         if not names:
             raise LabError(f"No conformance test has a name that matches {self.focus!r}.")
-        if problem := self.build(number, cluster):
+        if problem := self.build(cluster):
             return Recoverable(problem, "")
         self.prepare(suite)
         omitted = left_out(names)
@@ -116,7 +116,7 @@ class ConformanceCampaign:
         problem = f"{counts[FAILED]} failed" if counts[FAILED] else ""
         return outcome([problem], describe(counts[PASSED], others), is_recoverable=True)
 
-    def build(self, number: int, cluster: ConformanceCluster) -> str:
+    def build(self, cluster: ConformanceCluster) -> str:
         """Install and upgrade the cluster. Returns the problem, or ""."""
         self.site.cluster.names = list(cluster.machines)
         kept, self.keep = self.keep, False
@@ -125,18 +125,16 @@ class ConformanceCampaign:
             return ""
         self.site.cluster.recreate()
         self.site.version = KUBE_VERSION_BEFORE if cluster.upgrades else KUBE_VERSION
-        if problem := problem_of(self.play("site", number)):
+        if problem := problem_of(self.play("site")):
             return f"site: {problem}"
         self.site.version = KUBE_VERSION
         for name in cluster.upgrades:
-            if problem := self.play(f"playbooks/{name}", number, *GENTLY).problem():
+            if problem := self.play(f"playbooks/{name}", *GENTLY).problem():
                 return f"{name}: {problem}"
         return ""
 
-    def play(self, playbook: str, number: int, *arguments: str) -> Run:
-        run = self.site.play(f"{playbook}.yml", *arguments)
-        save_output(f"conformance-{number}-{Path(playbook).name}", run)
-        return run
+    def play(self, playbook: str, *arguments: str) -> Run:
+        return self.site.play(f"{playbook}.yml", *arguments)
 
     def prepare(self, suite: Suite) -> None:
         """Load the images onto the workers. Missing images are never pulled from outside the lab."""

@@ -13,7 +13,6 @@ from lab import delivered
 from tests.e2e.support import Run, Site
 from tests.faults.install.ordinary_cases import CASES, MACHINES, REFUSED, UNCHANGED, Groups, OrdinaryCase
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output, slug
 from tests.faults.support.numbered_steps import NumberedStep
 from tests.faults.support.steps import outcome, problem_of, refused
 
@@ -55,7 +54,6 @@ def try_case(site: Site, case: OrdinaryCase) -> str:
     delivered.put(site.settings, MACHINES, case.burdens)
     run = site.play(case.playbook, *PORT, *case.arguments, inventory=site.edit(case.inventory, three_machines))
     delivered.take(site.settings, MACHINES, case.burdens)
-    save_output(f"ordinary-{slug(case.name)[:60]}", run)
     message = message_of(run.text, case.says[0]) if case.says else ""
     return outcome([problem_with(case, run) or case.after(site)], message, is_recoverable=True)
 

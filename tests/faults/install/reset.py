@@ -8,8 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from lab.shell import parallel
-from tests.e2e.support import Run, Site
-from tests.faults.support.cases import save_output
+from tests.e2e.support import Site
 from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import (
     problem_of,
@@ -45,11 +44,6 @@ class ResetCampaign:
     site: Site
     authority: str = ""
 
-    def play(self, name: str, playbook: str, *arguments: str) -> Run:
-        run = self.site.play(playbook, *arguments)
-        save_output(f"reset-{name}", run)
-        return run
-
     def left(self, *names: str) -> str:
         """The leftovers of a cluster on these machines."""
         script = LEFT_SCRIPT.replace("VIP", self.site.settings.vip)
@@ -64,42 +58,42 @@ class ResetCampaign:
 
     def needed(self, name: str) -> str:
         """A host that is still a member must not be reset or changed."""
-        run = self.play(f"needed-{name}", RESET, "-e", f"nodes={name}", *CONFIRM)
-        return refused(run, "remove_node", name) or problem_of(self.play("needed-verify", "playbooks/verify.yml"))
+        run = self.site.play(RESET, "-e", f"nodes={name}", *CONFIRM)
+        return refused(run, "remove_node", name) or problem_of(self.site.play("playbooks/verify.yml"))
 
     def without_words(self) -> str:
         """Resetting all hosts must be refused without the cluster's name."""
-        run = self.play("unconfirmed", RESET, "-e", "nodes=all", "-e", "confirm=yes")
-        return refused(run, "kubernetes") or problem_of(self.play("unconfirmed-verify", "playbooks/verify.yml"))
+        run = self.site.play(RESET, "-e", "nodes=all", "-e", "confirm=yes")
+        return refused(run, "kubernetes") or problem_of(self.site.play("playbooks/verify.yml"))
 
     def removed(self) -> str:
         """After a removal, reset must find nothing to do."""
-        run = self.play("remove", "playbooks/remove_node.yml", "-e", "nodes=w2")
+        run = self.site.play("playbooks/remove_node.yml", "-e", "nodes=w2")
         if problem := problem_of(run):
             return problem
-        run = self.play("removed", RESET, "-e", "nodes=w2", *CONFIRM)
+        run = self.site.play(RESET, "-e", "nodes=w2", *CONFIRM)
         return run.problem() or (f"changed: {run.changed()}" if run.changed() else "") or self.left("w2")
 
     def back(self) -> str:
         """Add the worker."""
-        problem = problem_of(self.play("back", "playbooks/add_nodes.yml", "-e", "nodes=w2"))
+        problem = problem_of(self.site.play("playbooks/add_nodes.yml", "-e", "nodes=w2"))
         return problem or ("" if self.left("w2") else "the search for leftovers finds nothing on a running node")
 
     def forgotten(self) -> str:
         """Reset a worker whose Node was deleted by hand and that still has everything on its disk."""
         self.site.kubectl("delete", "node", "w2")
-        run = self.play("forgotten", RESET, "-e", "nodes=w2", *CONFIRM)
+        run = self.site.play(RESET, "-e", "nodes=w2", *CONFIRM)
         there = "its Node was created again" if "w2" in self.nodes() else ""
         return run.problem() or there or self.left("w2")
 
     def everything(self) -> str:
         self.authority = self.authority_now()
-        run = self.play("all", RESET, "-e", "nodes=all", *CONFIRM)
+        run = self.site.play(RESET, "-e", "nodes=all", *CONFIRM)
         return run.problem() or self.left(*self.site.cluster.names)
 
     def again(self) -> str:
         """Install a new cluster; it must have a new CA."""
-        problem = problem_of(self.play("again", "site.yml"))
+        problem = problem_of(self.site.play("site.yml"))
         return problem or ("it has the old CA" if self.authority_now() == self.authority else "")
 
     def steps(self) -> Steps:
@@ -113,5 +107,5 @@ class ResetCampaign:
             ("its Node deleted by hand, then `reset` by its name: nothing is left", self.forgotten),
             ("`reset` of all hosts: nothing is left", self.everything),
             ("`site` on the same machines: a new cluster", self.again),
-            ("`site` again: nothing changes", lambda: problem_of(self.play("end", "site.yml"), unchanged=True)),
+            ("`site` again: nothing changes", lambda: problem_of(self.site.play("site.yml"), unchanged=True)),
         )

@@ -23,7 +23,6 @@ from lab.settings import CHECKOUT
 from lab.shell import say
 from tests.e2e.support import PLAYBOOK, Run, Site
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output, slug
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import outcome
 from tests.lanes import KUBE_VERSION
@@ -161,12 +160,10 @@ class SourceCampaign:
             publishing.down(self.settings)
         variables = self.variables(source, upstream, bundle)
         run, first = self.play(variables)
-        save_output(f"source-{suite}-{source}", run)
         if run.status or not run.verify.get("ok"):
             return SourceResult(suite, source, first, problem=run.problem() or f"verify: {run.verify.get('counts')}")
         fetched = {name: self._mib(source, upstream, name) for name in MACHINES[1:]}
         again, second = self.play(variables)
-        save_output(f"source-{suite}-{source}-again", again)
         escaped = {name: count for name, count in publishing.rejected_packets(self.settings, MACHINES).items() if count}
         foreign = [ref for ref in inside(self.settings, "w1", LIST_IMAGES).split() if is_control_plane_image(ref)]
         problem = again.problem()
@@ -202,7 +199,6 @@ class SourceCampaign:
         }  # fmt: skip
         for name, (change, words) in cases.items():
             run, _seconds = self.play({**mirror, **change})
-            save_output(f"broken-{slug(name)}", run)
             active = {node: inside(self.settings, node, SERVICES).split() for node in MACHINES[1:]}
             touched = [node for node, states in active.items() if "active" in states]
             if not run.status:

@@ -28,7 +28,7 @@ from tests.e2e.upgrading import GENTLY
 from tests.faults.monitoring.alert_faults import CLOCK, FAULTS, HOST_LOAD, WATCHDOG, AlertFault
 from tests.faults.monitoring.drills import ALLOWED, FEW_REQUESTS, look_at, play_drill
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import lose, save_output, slug
+from tests.faults.support.cases import lose
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Failed, Passed, StepAction, outcome, problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
@@ -109,10 +109,8 @@ class AlertCampaign:
         note = result.note if isinstance(result, Passed | Failed) else ""
         return outcome([result], note, is_recoverable=not self.stuck)
 
-    def play(self, name: str, playbook: str, *arguments: str) -> Run:
-        run = self.site.play(playbook, *SETTINGS, *arguments)
-        save_output(f"alerts-{slug(name)}", run)
-        return run
+    def play(self, playbook: str, *arguments: str) -> Run:
+        return self.site.play(playbook, *SETTINGS, *arguments)
 
     # ------------------------------------------------------------------ healthy cluster
 
@@ -120,8 +118,8 @@ class AlertCampaign:
         """Install a cluster on fresh machines and take a backup. Returns the problem, if any."""
         self.site.cluster.recreate()
         self.site.version = version
-        problem = problem_of(self.play("site", "site.yml"))
-        problem = problem or self.play("backup", "playbooks/backup_etcd.yml").problem()
+        problem = problem_of(self.play("site.yml"))
+        problem = problem or self.play("playbooks/backup_etcd.yml").problem()
         if not problem:
             self.run({" ".join(self.site.cluster.names): HOST_METRICS})
         return problem
@@ -203,7 +201,7 @@ class AlertCampaign:
 
     def verify(self) -> str:
         """Run verify, then wait for every alert to resolve, including those that no fault waited for."""
-        problem = problem_of(self.play("verify", "playbooks/verify.yml"))
+        problem = problem_of(self.play("playbooks/verify.yml"))
         if not problem:
             self.wait_well()
         return problem
@@ -227,7 +225,7 @@ class AlertCampaign:
     def upgrade(self) -> str:
         began = time.monotonic()
         self.site.version = KUBE_VERSION
-        problem = problem_of(self.play("upgrade", "playbooks/upgrade.yml", *GENTLY))
+        problem = problem_of(self.play("playbooks/upgrade.yml", *GENTLY))
         if not problem:
             minutes = math.ceil((time.monotonic() - began) / 60)
             begin = time.time() - 60 * minutes
@@ -241,7 +239,7 @@ class AlertCampaign:
         self.monitor.use_rules(rules())
         before = self.monitor.silences()
         lose(self.site, LOST)
-        problem = problem_of(self.play("replacement", "playbooks/replace_node.yml", *GENTLY, "-e", f"nodes={LOST}"))
+        problem = problem_of(self.play("playbooks/replace_node.yml", *GENTLY, "-e", f"nodes={LOST}"))
         self.wait_well()
         return outcome([problem, self.quiet(began), self.silenced(before)])
 

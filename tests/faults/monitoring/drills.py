@@ -23,7 +23,6 @@ from tests.e2e.support import Run, Site, first_errors
 from tests.e2e.upgrading import state
 from tests.faults.nodes.worker import WorkerCampaign
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Recoverable, outcome
@@ -56,7 +55,6 @@ def play_drill(site: Site, name: str, *arguments: str) -> tuple[Run, dict[str, A
     """The run and its report, if any. The files are kept under this name to help explain a slow drill."""
     shutil.rmtree(REPORTS / name, ignore_errors=True)
     run = site.play(DRILL, *arguments, "-e", json.dumps({"drill_directory": str(REPORTS / name)}))
-    save_output(f"drill-{name}", run)
     path = next((REPORTS / name).glob("*.json"), None)
     return run, json.loads(path.read_text(encoding="utf-8"))["drill"] if path else {}
 
@@ -117,7 +115,6 @@ class DrillCampaign:
         host = hosts.get(name) or self.site.cluster.vip_holders(["lb1", "lb2"])[0]
         options = ("-e", f"drill={name}", "-e", f"nodes={host}", *FEW_REQUESTS)
         killed = kill_at(self.site, DRILL, FAILING, *options, *ALLOWED)
-        save_output(f"drill-{name}-{'rebooted' if power else 'killed'}", killed)
         began = time.monotonic()
         if not killed.reached:
             return Recoverable(f"the run ended before it was killed: {first_errors(killed.text)}", "")

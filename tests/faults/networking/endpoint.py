@@ -19,13 +19,13 @@ import yaml
 
 from bench.probing import ASKED, probing, report
 from lab import inventory, nodes
-from tests.e2e.support import Run, Site
+from tests.e2e.support import Site
 from tests.e2e.upgrading import GENTLY
 from tests.faults.operations import operations
 from tests.faults.operations.operations_inputs import set_variables
 from tests.faults.operations.operations_reboot import GAP_SECONDS, RATE, on_each
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
+from tests.faults.support.cases import play
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Passed, problem_of, refused
@@ -45,12 +45,6 @@ def address(site: Site, endpoint: tuple[int, int]) -> tuple[str, int]:
 def use(site: Site, endpoint: tuple[int, int], **more: Any) -> None:
     vip, port = address(site, endpoint)
     set_variables(site, "endpoint", {"kube_vip": vip, "kube_api_port": port, **more})
-
-
-def play(site: Site, playbook: str, *arguments: str) -> Run:
-    run = site.play(f"playbooks/{playbook}.yml", *arguments)
-    save_output(f"endpoint-{playbook}", run)
-    return run
 
 
 def under_prober(site: Site, endpoint: tuple[int, int], work: Callable[[], str]) -> str:
@@ -98,7 +92,6 @@ def preview(site: Site) -> str:
 def switch(site: Site) -> str:
     def work() -> str:
         killed = kill_at(site, CHANGE, HALFWAY, *GENTLY)
-        save_output("endpoint-killed", killed)
         if not killed.reached:
             return f"the run ended before {HALFWAY.name}: {killed.text[-600:]}"
         return problem_of(play(site, "change_endpoint", *GENTLY))

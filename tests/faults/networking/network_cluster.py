@@ -21,7 +21,7 @@ from lab.settings import DUAL, IPV6
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, watched
 from tests.e2e.workload import NAME, PORT, Workload
-from tests.faults.support.cases import save_output, slug
+from tests.faults.support.cases import slug
 from tests.faults.support.steps import StepAction, outcome
 
 TITLES = {FLANNEL: "flannel", CILIUM: "Cilium"}
@@ -110,10 +110,8 @@ class NetworkCluster:
         self.site.programs = str(cilium.helm(cache))
         self.site.variables = cilium.variables(cache, wanted, network) | {"verify_timeout": SETTLE_SECONDS}
 
-    def play(self, name: str, playbook: str, *arguments: str) -> Run:
-        run = self.site.play(playbook, *GENTLY, *FEW_REQUESTS, *arguments)
-        save_output(slug(f"networks {self.title} {name}"), run)
-        return run
+    def play(self, playbook: str, *arguments: str) -> Run:
+        return self.site.play(playbook, *GENTLY, *FEW_REQUESTS, *arguments)
 
     def watch(self, name: str, work: Callable[[], str]) -> str:
         """Do the work while clients probe the API and the workload. Returns only the work's own problem."""

@@ -48,7 +48,7 @@ class LocalProxies(NetworkCluster):
         self.site.cluster.proxy_node = CLIENT
 
     def install(self) -> str:
-        if problem := problem_of(self.play("site", "site.yml")):
+        if problem := problem_of(self.play("site.yml")):
             return problem
         found = self.site.kubectl("-n", "kube-system", "get", "daemonset", "kube-proxy", "--ignore-not-found")
         return "kube-proxy runs" if found and self.provider == CILIUM else ""
@@ -62,7 +62,7 @@ class LocalProxies(NetworkCluster):
         planes = ",".join(self.site.cluster.groups["control_plane"])
 
         def action() -> None:
-            run = self.play("restart", "playbooks/rolling_restart.yml", "-e", API_SERVERS, "-e", f"nodes={planes}")
+            run = self.play("playbooks/rolling_restart.yml", "-e", API_SERVERS, "-e", f"nodes={planes}")
             require(not problem_of(run), problem_of(run))
 
         self.measure("restart", PLANNED_SECONDS, lambda _cluster: action)
@@ -75,7 +75,7 @@ class LocalProxies(NetworkCluster):
         addresses = {name: settings.node(name).address for name in cluster.groups["control_plane"]}
         (lost,) = (name for name, address in addresses.items() if server in {address, settings.ipv6(address)})
         self.measure("loss", MACHINE_LOST_SECONDS, partial(loses_power, lambda _cluster: lost))
-        if problem := self.play("status", "playbooks/status.yml").problem():
+        if problem := self.play("playbooks/status.yml").problem():
             return problem
         read_through(cluster.kubeconfig, next(iter(context_servers(cluster.kubeconfig))))
         return ""

@@ -50,7 +50,7 @@ class Recovery(NetworkCluster):
         self.site.variables["etcd_backup_enabled"] = True
 
     def install(self) -> str:
-        return problem_of(self.play("recovery site", "site.yml")) or self.serve(release(KUBE_VERSION).test_image)
+        return problem_of(self.play("site.yml")) or self.serve(release(KUBE_VERSION).test_image)
 
     def mark(self, text: str) -> None:
         self.site.kubectl("delete", "secret", MARK, "--ignore-not-found")
@@ -70,17 +70,17 @@ class Recovery(NetworkCluster):
 
     def back_up(self) -> str:
         self.mark(BEFORE)
-        return self.play("backup", BACKUP).problem() or problem_of(self.play("verify the backup", VERIFY))
+        return self.play(BACKUP).problem() or problem_of(self.play(VERIFY))
 
     def go_back(self) -> str:
         self.mark(AFTER)
         given = ("-e", f"snapshot={self.snapshot()[0]}")
-        plan = self.play("restore plan", RESTORE, *given)
+        plan = self.play(RESTORE, *given)
         confirmation = re.search(r"confirm=\S+", plan.text)
         if not confirmation:
             return plan.problem() or "the plan names no confirmation"
-        run = self.play("restore", RESTORE, *given, "-e", confirmation.group())
-        return run.problem() or self.unmarked() or problem_of(self.play("verify restored", VERIFY)) or self.unreached()
+        run = self.play(RESTORE, *given, "-e", confirmation.group())
+        return run.problem() or self.unmarked() or problem_of(self.play(VERIFY)) or self.unreached()
 
     def rebuild(self) -> str:
         """Rebuild from only the two backup files. The new control planes must not install kube-proxy."""
@@ -92,7 +92,7 @@ class Recovery(NetworkCluster):
         nodes.recreate(self.site.settings, PLANES)
         given = {name: str(self.site.work / name) for name in files}
         given["confirm"] = f"lost-{','.join(PLANES)}"
-        run = self.play("restore cluster", CLUSTER, "-e", json.dumps(given))
+        run = self.play(CLUSTER, "-e", json.dumps(given))
         return problem_of(run) or self.unmarked() or self.proxied() or self.unreached()
 
     def proxied(self) -> str:
@@ -106,9 +106,9 @@ class Recovery(NetworkCluster):
 
     def renew(self) -> str:
         before = {name: self.site.on(name, *SERIAL) for name in PLANES}
-        run = self.play("renew", renewal.PLAYBOOK, "-e", "renew_all=true")
+        run = self.play(renewal.PLAYBOOK, "-e", "renew_all=true")
         old = [f"{name} has its old certificate" for name in PLANES if self.site.on(name, *SERIAL) == before[name]]
         return run.problem() or "; ".join(old) or self.unreached()
 
     def rotate(self) -> str:
-        return problem_of(self.play("rotate", ROTATE)) or self.unmarked() or self.unreached()
+        return problem_of(self.play(ROTATE)) or self.unmarked() or self.unreached()

@@ -56,7 +56,7 @@ class WholeLife(NetworkCluster):
     def steps(self) -> Steps:
         return (
             ("site", self.install),
-            ("second run", lambda: problem_of(self.play("again", "site.yml"), unchanged=True)),
+            ("second run", lambda: problem_of(self.play("site.yml"), unchanged=True)),
             ("worker added", self.grow),
             ("control plane replaced", self.replace),
             ("upgrade", self.upgrade),
@@ -68,29 +68,29 @@ class WholeLife(NetworkCluster):
         self.use(KUBE_VERSION_BEFORE)
 
     def install(self) -> str:
-        return problem_of(self.play("site", "site.yml")) or self.serve(IMAGE)
+        return problem_of(self.play("site.yml")) or self.serve(IMAGE)
 
     def grow(self) -> str:
         machines = LossCampaign(self.site)
         machines.blank(ADDED)
-        run = self.play("add", ADD, "-e", f"nodes={ADDED}")
+        run = self.play(ADD, "-e", f"nodes={ADDED}")
         return problem_of(run) or self.spread() or machines.unfinished()
 
     def replace(self) -> str:
         machines = LossCampaign(self.site)
         machines.cut_off(REPLACED, blank=[REPLACED])()
-        run = self.play("replace", REPLACE, "-e", f"nodes={REPLACED}")
+        run = self.play(REPLACE, "-e", f"nodes={REPLACED}")
         return problem_of(run) or self.unreached() or machines.unfinished()
 
     def upgrade(self) -> str:
         self.use(KUBE_VERSION)
-        return self.watch("upgrade", lambda: problem_of(self.play("upgrade", UPGRADE))) or self.unreached()
+        return self.watch("upgrade", lambda: problem_of(self.play(UPGRADE))) or self.unreached()
 
     def reset(self) -> str:
         names, search = self.site.cluster.names, ResetCampaign(self.site)
         if not search.left("w1"):
             return "the search for leftovers finds nothing on a running node"
-        return self.play("reset", RESET, "-e", "nodes=all", *CONFIRM).problem() or search.left(*names)
+        return self.play(RESET, "-e", "nodes=all", *CONFIRM).problem() or search.left(*names)
 
 
 class Migration(NetworkCluster):
@@ -106,8 +106,8 @@ class Migration(NetworkCluster):
             ("`migrate_cni` of one node", lambda: self.migrate("one node", CILIUM, *one)),
             ("the way back", lambda: self.migrate("back", FLANNEL) or self.remaining(FLANNEL)),
             ("`migrate_cni` of all nodes", lambda: self.migrate("all nodes", CILIUM) or self.remaining(CILIUM)),
-            ("`migrate_cni` again: nothing changes", lambda: problem_of(self.play("again", MIGRATE), unchanged=True)),
-            ("`site` again: nothing changes", lambda: problem_of(self.play("site again", "site.yml"), unchanged=True)),
+            ("`migrate_cni` again: nothing changes", lambda: problem_of(self.play(MIGRATE), unchanged=True)),
+            ("`site` again: nothing changes", lambda: problem_of(self.play("site.yml"), unchanged=True)),
         )
 
     def prepare(self) -> None:
@@ -116,17 +116,17 @@ class Migration(NetworkCluster):
 
     def install(self) -> str:
         self.site.variables["kube_cni"] = FLANNEL
-        return problem_of(self.play("site", "site.yml")) or self.serve(NEWEST_IMAGE)
+        return problem_of(self.play("site.yml")) or self.serve(NEWEST_IMAGE)
 
     def plan(self) -> str:
         self.site.variables["kube_cni"] = CILIUM
-        run = self.play("plan", MIGRATE, "--check")
+        run = self.play(MIGRATE, "--check")
         missing = [name for name in FEWER[1:] if f"{name}: drain, Cilium serves its pods" not in run.text]
         return run.problem() or (f"not in the plan: {', '.join(missing)}" if missing else self.remaining(FLANNEL))
 
     def migrate(self, name: str, provider: str, *arguments: str) -> str:
         self.site.variables["kube_cni"] = provider
-        return self.watch(name, lambda: problem_of(self.play(name, MIGRATE, *arguments))) or self.unreached()
+        return self.watch(name, lambda: problem_of(self.play(MIGRATE, *arguments))) or self.unreached()
 
     def remaining(self, provider: str) -> str:
         """Only this pod network may remain, and all pods must have addresses from it."""
@@ -167,15 +167,15 @@ class NextRelease(NetworkCluster):
         return "" if image.endswith(f":v{expected}") else f"it runs {image}"
 
     def install(self) -> str:
-        run = self.play("site", "site.yml")
+        run = self.play("site.yml")
         return problem_of(run) or self.version(CILIUM_BEFORE) or self.serve(NEWEST_IMAGE)
 
     def leave(self) -> str:
         self.use(KUBE_VERSION)
-        return problem_of(self.play("leave", "site.yml")) or self.version(CILIUM_BEFORE)
+        return problem_of(self.play("site.yml")) or self.version(CILIUM_BEFORE)
 
     def renew(self, name: str) -> str:
-        problem = self.watch(name, lambda: problem_of(self.play(name, UPGRADE_NETWORK)))
+        problem = self.watch(name, lambda: problem_of(self.play(UPGRADE_NETWORK)))
         return problem or self.version(cilium.VERSION) or self.unreached()
 
     def observe(self) -> str:
@@ -189,7 +189,7 @@ class NextRelease(NetworkCluster):
         return "" if seen else "Hubble has recorded nothing"
 
     def again(self) -> str:
-        return problem_of(self.play("again", UPGRADE_NETWORK), unchanged=True)
+        return problem_of(self.play(UPGRADE_NETWORK), unchanged=True)
 
 
 LIVES = tuple((provider, family) for provider in (FLANNEL, CILIUM) for family in ("", IPV6, DUAL))

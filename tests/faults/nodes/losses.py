@@ -21,7 +21,7 @@ from lab.releases import release
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, RATE, members, state, watched
 from tests.e2e.workload import Workload
-from tests.faults.support.cases import UNSEEN_SECONDS, save_output, slug
+from tests.faults.support.cases import UNSEEN_SECONDS, slug
 from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import StepAction, outcome, problem_of, refused
 
@@ -60,9 +60,7 @@ class LossCampaign:
 
     def install(self) -> str:
         self.site.cluster.recreate()
-        run = self.site.play("site.yml")
-        save_output("losses-site", run)
-        return problem_of(run)
+        return problem_of(self.site.play("site.yml"))
 
     def serve(self) -> str:
         self.workload.start(release(self.site.version).test_image)
@@ -80,14 +78,12 @@ class LossCampaign:
         self.site.cluster.names = [name for name in self.site.cluster.names if name not in names]
         inventory.write(self.settings, self.site.inventory)
 
-    def play(self, name: str, playbook: str, *arguments: str) -> Run:
-        run = self.site.play(playbook, *GENTLY, *arguments)
-        save_output(f"losses-{slug(name)}", run)
-        return run
+    def play(self, playbook: str, *arguments: str) -> Run:
+        return self.site.play(playbook, *GENTLY, *arguments)
 
-    def work(self, name: str, playbook: str, *arguments: str) -> Run:
+    def work(self, playbook: str, *arguments: str) -> Run:
         """Run the command that the case tests."""
-        run = self.play(name, playbook, *arguments)
+        run = self.play(playbook, *arguments)
         self.ended = time.monotonic()
         time.sleep(AFTER_SECONDS)
         return run
@@ -156,7 +152,7 @@ class LossCampaign:
         arguments = ["-e", f"nodes={lost}", *(["-e", f"replacement={replacement}"] if replacement else [])]
 
         def work() -> str:
-            run = self.work(name, REPLACE, *arguments)
+            run = self.work(REPLACE, *arguments)
             if replacement:
                 self.gone(lost)
             return self.settled(run)
@@ -197,17 +193,17 @@ class LossCampaign:
 
     def join(self, name: str) -> str:
         self.blank(name)
-        return self.settled(self.play(f"add-{name}", ADD, "-e", f"nodes={name}"))
+        return self.settled(self.play(ADD, "-e", f"nodes={name}"))
 
     def grow(self) -> str:
         # Add one machine at a time, because both write their images to the disk that all etcd members share.
-        return self.settled(self.work("grow", ADD, "-e", f"nodes={','.join(ADDED_CONTROL_PLANES)}", "--forks", "1"))
+        return self.settled(self.work(ADD, "-e", f"nodes={','.join(ADDED_CONTROL_PLANES)}", "--forks", "1"))
 
     def refuse(self) -> str:
-        run = self.work("refuse", REMOVE, "-e", f"nodes={ADDED_CONTROL_PLANES[-1]}")
+        run = self.work(REMOVE, "-e", f"nodes={ADDED_CONTROL_PLANES[-1]}")
         return refused(run, "4 of 4 voters") or self.unfinished()
 
     def shrink(self) -> str:
-        run = self.work("shrink", REMOVE, "-e", f"nodes={','.join(ADDED_CONTROL_PLANES)}")
+        run = self.work(REMOVE, "-e", f"nodes={','.join(ADDED_CONTROL_PLANES)}")
         self.gone(*ADDED_CONTROL_PLANES)
         return self.settled(run)

@@ -13,7 +13,6 @@ from __future__ import annotations
 import json
 import os
 import re
-import time
 from collections.abc import Collection, Iterator
 from functools import partial
 from ipaddress import IPv4Interface
@@ -22,12 +21,11 @@ import yaml
 
 from bench.probing import ASKED, probing, report
 from lab.podman import inside
-from tests.e2e.support import Run, Site
+from tests.e2e.support import Site
 from tests.faults.operations import operations_drift
 from tests.faults.operations.operations import MINUTES, blank
 from tests.faults.operations.operations_reboot import RATE, cordoned, on_each
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Passed, problem_of, refused
@@ -48,17 +46,11 @@ MEMBERS = (
 SETUP = "Steps 101 to 105 have seven machines. The others have one control plane, so the API is down while it moves."
 
 
-def play(site: Site, playbook: str, *arguments: str) -> Run:
-    run = site.play(playbook, *arguments)
-    save_output(f"move-{time.time():.0f}", run)
-    return run
-
-
 def install(site: Site) -> str:
     blank(site, KUBE_VERSION)
     for path in site.inventory.glob("host_vars/*"):
         path.unlink()
-    return problem_of(play(site, "playbooks/site.yml"))
+    return problem_of(site.play("playbooks/site.yml"))
 
 
 def install_single(site: Site) -> str:
@@ -71,7 +63,7 @@ def install_single(site: Site) -> str:
     content["all"]["children"]["kube_lb"] = {"hosts": {site.admin: {}}}
     content["all"]["vars"]["kube_api_port"] = 8443
     path.write_text(yaml.safe_dump(content), encoding="utf-8")
-    return problem_of(play(site, "playbooks/site.yml"))
+    return problem_of(site.play("playbooks/site.yml"))
 
 
 def set_inventory(site: Site, node: str, address: IPv4Interface) -> None:
@@ -114,21 +106,21 @@ def aftermath(site: Site, node: str, old: IPv4Interface, before: tuple[str, dict
         f"the Node or an etcd member was replaced: {after}" if (after := identity(site, node)) != before else "",
         f"still with {old.ip}: {', '.join(left)}" if (left := traces(site, old)) else "",
         f"cordoned: {names}" if (names := cordoned(site)) else "",
-        problem_of(play(site, "playbooks/site.yml"), unchanged=True),
+        problem_of(site.play("playbooks/site.yml"), unchanged=True),
     ]
     return "; ".join(filter(None, problems))
 
 
 def previews(site: Site) -> str:
     old, new = addresses(site, "cp1")
-    nothing = play(site, MOVE, "-e", "nodes=w1")
+    nothing = site.play(MOVE, "-e", "nodes=w1")
     if nothing.status or nothing.changed() or "Nothing to do" not in nothing.text:
         return nothing.problem() or f"a node with its address is not left alone: {nothing.changed()}"
     site.on("cp1", "ip", "address", "add", str(new), "dev", "eth0")
     set_inventory(site, "cp1", new)
     try:
-        problem = refused(play(site, "playbooks/site.yml"), "move_node", "nodes=cp1")
-        check = play(site, MOVE, "-e", "nodes=cp1", "--check")
+        problem = refused(site.play("playbooks/site.yml"), "move_node", "nodes=cp1")
+        check = site.play(MOVE, "-e", "nodes=cp1", "--check")
     finally:
         site.on("cp1", "ip", "address", "del", str(new), "dev", "eth0")
         set_inventory(site, "cp1", old)
@@ -169,10 +161,9 @@ def moved(site: Site, node: str, *options: str, planned: bool = True, killed: Po
             operations_drift.move(site, node, new)
         if killed:
             first = kill_at(site, MOVE, killed, *options)
-            save_output("move-killed", first)
             if not first.reached:
                 return f"the run ended before it was killed: {first.text[-300:]}"
-        if problem := problem_of(play(site, MOVE, *options)):
+        if problem := problem_of(site.play(MOVE, *options)):
             return problem
         problem = (remove_address(site, node, old, new) if planned else "") or aftermath(site, node, old, before)
     seen = report(out)
@@ -182,7 +173,7 @@ def moved(site: Site, node: str, *options: str, planned: bool = True, killed: Po
 
 def no_drift(site: Site) -> str:
     """The edited manifests must be the ones that kubeadm generates for the new addresses."""
-    return play(site, "playbooks/diff.yml", "-e", "diff_fail=true").problem()
+    return site.play("playbooks/diff.yml", "-e", "diff_fail=true").problem()
 
 
 def groups(site: Site) -> dict[int, Steps]:

@@ -8,9 +8,8 @@ from __future__ import annotations
 from lab import faults
 from lab.errors import LabError
 from lab.shell import wait_for
-from tests.e2e.support import Run, Site
+from tests.e2e.support import Site
 from tests.e2e.upgrading import members
-from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import (
     problem_of,
@@ -30,11 +29,6 @@ class PartitionCampaign:
     def __init__(self, site: Site) -> None:
         self.site = site
         self.before: dict[str, str] = {}
-
-    def play(self, name: str, playbook: str, *arguments: str) -> Run:
-        run = self.site.play(playbook, *arguments)
-        save_output(f"partition-{name}", run)
-        return run
 
     def known(self) -> dict[str, str]:
         """The etcd members and the Nodes, with their IDs."""
@@ -57,13 +51,13 @@ class PartitionCampaign:
             return False
         return True
 
-    def through_alone(self, name: str, playbook: str, *arguments: str) -> str:
+    def through_alone(self, playbook: str, *arguments: str) -> str:
         """A playbook that uses the isolated API server must change nothing."""
-        return refused(self.play(f"alone-{name}", playbook, *THROUGH_ALONE, *arguments), ISOLATED) or self.changed()
+        return refused(self.site.play(playbook, *THROUGH_ALONE, *arguments), ISOLATED) or self.changed()
 
     def from_outside(self) -> str:
         """`site` reaches both sides. It must report the isolated machine, and remove and change nothing."""
-        return refused(self.play("outside", "site.yml"), ISOLATED) or self.changed()
+        return refused(self.site.play("site.yml"), ISOLATED) or self.changed()
 
     def changed(self) -> str:
         now = self.known()
@@ -72,7 +66,7 @@ class PartitionCampaign:
     def healed(self) -> str:
         """Heal the partition. The same members must form one cluster again and keep the writes made meanwhile."""
         faults.heal(self.site.settings, MACHINES)
-        problem = problem_of(self.play("healed", "site.yml"), unchanged=True)
+        problem = problem_of(self.site.play("site.yml"), unchanged=True)
         found = self.site.kubectl_from(
             ISOLATED, "get", "namespace", "default", "-o", "jsonpath={.metadata.annotations}"
         )
@@ -85,9 +79,9 @@ class PartitionCampaign:
             (f"{ISOLATED} is cut off: the others serve", self.cut),
             (
                 f"`remove_node` of the worker through {ISOLATED}: refused",
-                lambda: self.through_alone("remove", remove, "-e", "nodes=w1"),
+                lambda: self.through_alone(remove, "-e", "nodes=w1"),
             ),
-            (f"`site` through {ISOLATED}: refused", lambda: self.through_alone("site", site)),
+            (f"`site` through {ISOLATED}: refused", lambda: self.through_alone(site)),
             ("`site` as always: refused, and no machine is removed", self.from_outside),
             ("the partition is healed, `site`: nothing changes", self.healed),
         )

@@ -18,7 +18,6 @@ from lab.errors import LabError
 from lab.releases import release
 from tests.e2e.support import Site
 from tests.e2e.workload import NAME, manifests
-from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import Passed, StepAction, problem_of
 from tests.lanes import KUBE_VERSION
@@ -87,7 +86,6 @@ class WorkerCampaign:
         used, began = processor_seconds(), time.monotonic()
         run = self.site.play(playbook, "-e", f"nodes={WORKER}", *PODS, inventory=inventory)
         cost = time.monotonic() - began, processor_seconds() - used
-        save_output(f"worker-{Path(playbook).stem}", run)
         if problem := problem_of(run) or find_problem():
             raise LabError(f"{playbook}: {problem}")
         return cost

@@ -20,7 +20,6 @@ from lab.shell import wait_for
 from tests.e2e.support import Site
 from tests.e2e.workload import Workload
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import problem_of
 
@@ -92,7 +91,6 @@ class ZoneCampaign:
     def build(self) -> str:
         self.site.cluster.recreate()
         run = self.site.play("site.yml")
-        save_output("zones-site", run)
         nodes = json.loads(self.site.kubectl("get", "nodes", "-o", "json"))["items"]
         self.zones = {
             node["metadata"]["name"]: node["metadata"]["labels"].get("topology.kubernetes.io/zone", "")

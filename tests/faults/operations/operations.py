@@ -30,7 +30,6 @@ from tests.faults.operations import (
     operations_vm,
 )
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
@@ -54,9 +53,7 @@ SETUP = "3 control planes, 2 workers, 1 or 2 load balancers (not in the VM steps
 
 
 def play(site: Site, playbook: str, *arguments: str) -> str:
-    run = site.play(f"playbooks/{playbook}.yml", *arguments)
-    save_output(f"operations-{playbook}", run)
-    return problem_of(run)
+    return problem_of(site.play(f"playbooks/{playbook}.yml", *arguments))
 
 
 def blank(site: Site, version: str) -> str:

@@ -23,9 +23,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.site.component_chec
 from bench import failover
 from lab.releases import release
 from tests.e2e.observer import ADMIN_CONF
-from tests.e2e.support import Run, Site
+from tests.e2e.support import Site
 from tests.faults.diagnosis.diagnosis_faults import ETCDCTL, fill_etcd
-from tests.faults.support.cases import save_output
+from tests.faults.support.cases import play
 from tests.faults.support.steps import Passed, StepAction, problem_of, refused
 
 SCHEDULER = "kube-scheduler"
@@ -84,12 +84,6 @@ def source(site: Site) -> Path:
 
 def control_planes(site: Site) -> list[str]:
     return site.cluster.groups["control_plane"]
-
-
-def play(site: Site, playbook: str, *arguments: str) -> Run:
-    run = site.play(f"playbooks/{playbook}.yml", *arguments)
-    save_output(f"operations-apiserver-{playbook}", run)
-    return run
 
 
 def shell(site: Site, node: str, script: str, *words: str) -> str:

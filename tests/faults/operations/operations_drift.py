@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import ipaddress
 import json
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
@@ -16,7 +15,7 @@ from typing import Any
 
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
-from tests.faults.support.cases import save_output
+from tests.faults.support.cases import play
 from tests.faults.support.steps import Passed, StepAction, problem_of, refused
 
 SCHEDULER = "/etc/kubernetes/manifests/kube-scheduler.yaml"
@@ -24,12 +23,6 @@ KUBELET_CONFIG, KUBELET_DEFAULTS = "/var/lib/kubelet/config.yaml", "/etc/default
 DROP_IN = "/etc/systemd/system/kubelet.service.d/90-manual.conf"
 ZONE = "topology.kubernetes.io/zone"
 CANARY = "canary-in-a-manifest"
-
-
-def play(site: Site, playbook: str, *arguments: str, inventory: Path | None = None) -> Run:
-    run = site.play(f"playbooks/{playbook}.yml", *arguments, inventory=inventory)
-    save_output(f"drift-{playbook}-{time.time():.0f}", run)
-    return run
 
 
 def diff(site: Site, inventory: Path | None = None) -> tuple[Run, set[str]]:

@@ -20,10 +20,9 @@ from bench.probing import ASKED, probing, report
 from lab.errors import LabError
 from lab.releases import release
 from lab.shell import wait_for
-from tests.e2e.support import Run, Site
+from tests.e2e.support import Site
 from tests.faults.operations.operations_reboot import RATE
 from tests.faults.security.rotate_key import ETCDCTL, LONGEST_GAP
-from tests.faults.support.cases import save_output
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.steps import Passed, StepAction, problem_of, refused
 
@@ -39,12 +38,6 @@ CANARY = "written-in-plaintext"
 def set_variables(site: Site, name: str, variables: dict[str, Any]) -> None:
     """A separate inventory file, because the lab's group_vars are a link into the repository."""
     (site.inventory / f"settings_{name}.yml").write_text(yaml.safe_dump({"all": {"vars": variables}}), encoding="utf-8")
-
-
-def play(site: Site, playbook: str, *arguments: str) -> Run:
-    run = site.play(playbook, *arguments)
-    save_output(f"inputs-{Path(playbook).stem}", run)
-    return run
 
 
 def registry_node(site: Site) -> str:
@@ -118,14 +111,14 @@ def add_registries(site: Site) -> str:
     own = f"{CERTS_D}/{OWN}"
     site.on(pulling_node(site), "sh", "-c", f"mkdir -p {own} && echo '# The file of a user.' >{own}/hosts.toml")
     set_registries(site, REMOVED)
-    return problem_of(play(site, "playbooks/site.yml")) or in_effect(site)
+    return problem_of(site.play("playbooks/site.yml")) or in_effect(site)
 
 
 def remove_registry(site: Site) -> str:
     node = pulling_node(site)
     before = site.on(node, "ls", CERTS_D).split()
     set_registries(site)
-    problem = problem_of(play(site, "playbooks/site.yml"))
+    problem = problem_of(site.play("playbooks/site.yml"))
     gone = set(before) - set(site.on(node, "ls", CERTS_D).split())
     modes = site.on(node, "sh", "-c", f"grep -rl Authorization {CERTS_D} | xargs stat -c %a").split()
     site.on(node, "rm", "-rf", f"{CERTS_D}/{OWN}")
@@ -157,7 +150,7 @@ def unreadable_secret(site: Site) -> str:
 
 def install_unencrypted(site: Site) -> str:
     set_variables(site, "encryption", {AT_REST: False})
-    return problem_of(play(site, "playbooks/site.yml"))
+    return problem_of(site.play("playbooks/site.yml"))
 
 
 def refuse_site(site: Site) -> str:
@@ -165,7 +158,7 @@ def refuse_site(site: Site) -> str:
     set_variables(site, "encryption", {AT_REST: True})
     if stored_secrets(site)["encrypted"]:
         return "the cluster already encrypts"
-    return refused(play(site, "playbooks/site.yml"), "quorum.kubeadm.enable_encryption")
+    return refused(site.play("playbooks/site.yml"), "quorum.kubeadm.enable_encryption")
 
 
 def enable(site: Site) -> str:
@@ -173,7 +166,7 @@ def enable(site: Site) -> str:
     with probing(site.cluster, out, RATE, ASKED):
         if not kill_at(site, ENABLE, HALFWAY).reached:
             return f"the run ended before {HALFWAY.name}"
-        problem = problem_of(play(site, ENABLE))
+        problem = problem_of(site.play(ENABLE))
     api, stored = report(out), stored_secrets(site)
     problems = [problem, unreadable_secret(site), *api["ledger"]["problems"]]
     problems += [f"etcd has {dict(stored)}"] if set(stored) != {"encrypted"} else []
@@ -182,7 +175,7 @@ def enable(site: Site) -> str:
 
 
 def replace_control_plane(site: Site) -> str:
-    run = play(site, "playbooks/replace_node.yml", "-e", "nodes=cp3", "-e", "replace_anew=true")
+    run = site.play("playbooks/replace_node.yml", "-e", "nodes=cp3", "-e", "replace_anew=true")
     return problem_of(run) or unreadable_secret(site)
 
 

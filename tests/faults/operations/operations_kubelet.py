@@ -17,7 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import UN
 from lab.releases import release
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Run, Site
-from tests.faults.support.cases import save_output
+from tests.faults.support.cases import play
 from tests.faults.support.steps import StepAction, problem_of, refused
 
 KEPT = {"maxPods": 77, "systemReserved": {"ephemeral-storage": "100Mi"}, "evictionHard": {"pid.available": "1%"}}
@@ -37,12 +37,6 @@ def configure(site: Site, config: dict[str, Any], **others: Any) -> None:
     # The lab's group_vars would override `others` as group variables.
     pool = {"hosts": {member(site): others or None}, "vars": variables}
     (site.inventory / "settings_kubelet.yml").write_text(yaml.safe_dump({"tuned_kubelets": pool}), encoding="utf-8")
-
-
-def play(site: Site, playbook: str, *arguments: str) -> Run:
-    run = site.play(f"playbooks/{playbook}.yml", *arguments)
-    save_output(f"operations-kubelet-{playbook}", run)
-    return run
 
 
 def restart(site: Site) -> Run:

@@ -17,9 +17,8 @@ from lab import nodes, vm
 from lab.errors import LabError
 from lab.podman import containers, inside
 from lab.shell import parallel, wait_for
-from tests.e2e.support import Run, Site
+from tests.e2e.support import Site
 from tests.e2e.upgrading import GENTLY
-from tests.faults.support.cases import save_output
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.steps import Passed, StepAction, problem_of
 
@@ -73,12 +72,6 @@ def prepare(site: Site) -> None:
     on_each(site, COUNT_BOOTS)
 
 
-def play(site: Site, name: str, playbook: str, *arguments: str) -> Run:
-    run = site.play(playbook, *arguments)
-    save_output(f"operations-{name}", run)
-    return run
-
-
 def cordoned(site: Site) -> list[str]:
     items = json.loads(site.kubectl("get", "nodes", "-o", "json"))["items"]
     return sorted(node["metadata"]["name"] for node in items if node["spec"].get("unschedulable"))
@@ -114,11 +107,10 @@ def killed_and_resumed(site: Site, only: Sequence[str] = ()) -> str:
     with probing(site.cluster, out, RATE, ASKED, ("--kubeconfig", str(kubeconfig))):
         point = replace(HALFWAY, nth=1) if only else HALFWAY
         killed = kill_at(site, REBOOT, point, *options)
-        save_output("operations-reboot-killed", killed)
         if not killed.reached:
             return f"the run ended before it was killed: {killed.text[-300:]}"
         wait_for("the rebooting machine", partial(have_booted, site, point.nth), 2 * vm.BOOT_TIMEOUT, pause=3)
-        run = play(site, "reboot-resumed", REBOOT, *options)
+        run = site.play(REBOOT, *options)
     seen = report(out)
     problems = [problem_of(run) or leftovers(site, names), *seen["ledger"]["problems"]]
     problems += [f"the API's longest gap is {seen['longest_gap']} s"] if seen["longest_gap"] > GAP_SECONDS else []
@@ -134,9 +126,9 @@ def patch(site: Site) -> str:
     inside(site.settings, name, OFFER_UPDATES)
     options = ("-e", f"nodes={name} reboot_upgrade_packages=true reboot_only_if_needed=true", *QUICKLY)
     try:
-        run = play(site, "patch", REBOOT, *options, "-e", "verify_probe_pods=false")
+        run = site.play(REBOOT, *options, "-e", "verify_probe_pods=false")
         versions = inside(site.settings, name, "dpkg-query --show lab-patch cri-tools").split()
-        again = play(site, "patch-again", REBOOT, *options)
+        again = site.play(REBOOT, *options)
     finally:
         inside(site.settings, name, REMOVE_UPDATES, check=False)
     problems = [
@@ -154,13 +146,13 @@ def power_cycle(site: Site) -> str:
     site.kubectl("cordon", own)
     site.kubectl("create", "configmap", "before-shutdown")
     began = time.monotonic()
-    down = play(site, "shutdown", "playbooks/shutdown.yml", "-e", "confirm=kubernetes")
+    down = site.play("playbooks/shutdown.yml", "-e", "confirm=kubernetes")
     if down.status:
         return down.problem()
     wait_for("the power-off", lambda: not any(containers(site.settings)[name].running for name in names), 300, pause=3)
     stopped = time.monotonic()
     nodes.power_on(site.settings, names)
-    up = play(site, "startup", "playbooks/startup.yml")
+    up = site.play("playbooks/startup.yml")
     note = f"off after {stopped - began:.0f} s; verified {time.monotonic() - stopped:.0f} s after power-on"
     if problem := problem_of(up) or leftovers(site, names, still_cordoned=(own,)):
         return problem

@@ -14,8 +14,7 @@ from lab.podman import inside
 from lab.releases import release
 from lab.shell import wait_for
 from tests.e2e.support import ADMIN_CONF, Run, Site
-from tests.faults.operations.operations_reboot import QUICKLY, REBOOT, cordoned, leftovers, play, prepare
-from tests.faults.support.cases import save_output
+from tests.faults.operations.operations_reboot import QUICKLY, REBOOT, cordoned, leftovers, prepare
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.steps import StepAction, problem_of
 
@@ -40,8 +39,8 @@ def broken_kube_proxy(site: Site) -> str:
     system("patch", "configmap", "kube-proxy", "--type=merge", "-p", json.dumps({"data": {"config.conf": "broken"}}))
     try:
         # The second run must not take the broken pod for one that never worked.
-        for attempt in ("broken-proxy", "broken-proxy-again"):
-            run = play(site, attempt, REBOOT, *options, "-e", "daemon_set_seconds=30")
+        for _run in range(2):
+            run = site.play(REBOOT, *options, "-e", "daemon_set_seconds=30")
             if problem := stopped_with(run, "kube-system/kube-proxy"):
                 return problem
             if cordoned(site) != WORKERS[:1]:
@@ -49,7 +48,7 @@ def broken_kube_proxy(site: Site) -> str:
     finally:
         system("patch", "configmap", "kube-proxy", "--type=merge", "-p", json.dumps({"data": working}))
         system("delete", "pod", "-l", "k8s-app=kube-proxy", "--field-selector", f"spec.nodeName={WORKERS[0]}")
-    return problem_of(play(site, "repaired-proxy", REBOOT, *options)) or leftovers(site, WORKERS)
+    return problem_of(site.play(REBOOT, *options)) or leftovers(site, WORKERS)
 
 
 def block_the_drain(site: Site) -> None:
@@ -79,7 +78,7 @@ def last_api_server(site: Site) -> str:
     block_the_drain(site)
     process = site.on(LAST, "pidof", "kube-apiserver")
     with ThreadPoolExecutor(1) as pool:
-        running = pool.submit(play, site, "last-api-server", *restart)
+        running = pool.submit(site.play, *restart)
         try:
             wait_for("the cordon", lambda: running.done() or LAST in cordoned(site), SECONDS, pause=2)
             for name in OTHERS:
@@ -98,18 +97,17 @@ def last_api_server(site: Site) -> str:
     wait_for("the other API servers", partial(others_are, site, ready=True), SECONDS, pause=2)
     # Their kubelets use the local API server, so they may have missed their heartbeats.
     site.kubectl("wait", "--for=condition=Ready", "node", "--all", f"--timeout={SECONDS}s")
-    return "; ".join(filter(None, problems)) or problem_of(play(site, "last-api-server-resumed", *restart))
+    return "; ".join(filter(None, problems)) or problem_of(site.play(*restart))
 
 
 def killed_and_resumed(site: Site, name: str, point: Point, first: str, *later: str) -> str:
     """`first` and `later` are the options of the killed run, and of those that follow it."""
     playbook = f"playbooks/{name}.yml"
     killed = kill_at(site, playbook, point, "-e", first)
-    save_output(f"operations-{name}-killed", killed)
     if not killed.reached:
         return f"the run ended before it was killed: {killed.text[-300:]}"
-    for number, options in enumerate(later, 1):
-        if problem := problem_of(play(site, f"{name}-resumed-{number}", playbook, "-e", options)):
+    for options in later:
+        if problem := problem_of(site.play(playbook, "-e", options)):
             return problem
     return ""
 

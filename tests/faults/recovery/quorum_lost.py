@@ -98,7 +98,7 @@ class QuorumLossCampaign:
 
     def join(self, name: str) -> str:
         """Replace one control plane. After the last replacement, verify must report a complete cluster."""
-        run = self.losses.work(f"join-{name}", "playbooks/replace_node.yml", "-e", f"nodes={name}")
+        run = self.losses.work("playbooks/replace_node.yml", "-e", f"nodes={name}")
         return self.losses.settled(run) if name == DESTROYED[-1] else ""
 
     def recovered(self) -> str:
@@ -111,7 +111,7 @@ class QuorumLossCampaign:
             time.sleep(STILL_SECONDS)
             received = json.loads(self.site.on(SURVIVOR, "python3", "-c", LOG_SCRIPT))
             nodes.remove(self.site.settings, DESTROYED)
-            plan = self.losses.play("look", RECOVER, "-e", f"lost_nodes={','.join(DESTROYED)}")
+            plan = self.losses.play(RECOVER, "-e", f"lost_nodes={','.join(DESTROYED)}")
             acknowledgement = re.search(r"confirm=(\S+)", plan.text)
             began = time.monotonic()
             problem = (
@@ -119,7 +119,7 @@ class QuorumLossCampaign:
             )
             if acknowledgement:
                 run = self.losses.play(
-                    "recover", RECOVER, "-e", f"survivor={SURVIVOR}", "-e", f"lost_nodes={','.join(DESTROYED)}",
+                    RECOVER, "-e", f"survivor={SURVIVOR}", "-e", f"lost_nodes={','.join(DESTROYED)}",
                     "-e", f"confirm={acknowledgement[1]}",
                 )  # fmt: skip
                 problem = problem or run.problem()

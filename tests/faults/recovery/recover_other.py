@@ -7,13 +7,12 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass, field
-from functools import partial
 
 from lab import faults, nodes
 from lab.shell import wait_for
-from tests.e2e.support import Run, Site
+from tests.e2e.support import Site
 from tests.e2e.upgrading import members
-from tests.faults.support.cases import containers, save_output
+from tests.faults.support.cases import containers
 from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import problem_of
 
@@ -37,11 +36,6 @@ class RecoveryCampaign:
     written: dict[str, list[str]] = field(default_factory=dict)
     before: dict[str, list[object]] = field(default_factory=dict)
 
-    def play(self, name: str, playbook: str, *arguments: str) -> Run:
-        run = self.site.play(playbook, *arguments)
-        save_output(f"recover-{name}", run)
-        return run
-
     def write(self, when: str) -> None:
         """Create objects whose names reveal which point in time the recovery restored."""
         self.written[when] = [f"{when}-{number}" for number in range(WRITES)]
@@ -63,14 +57,14 @@ class RecoveryCampaign:
         faults.kill(self.site.settings, self.lost)
         nodes.remove(self.site.settings, self.lost)
 
-    def recover(self, kind: str, *source: str) -> str:
+    def recover(self, *source: str) -> str:
         """Run the playbook to get its plan, then rerun it with the acknowledgement that it asks for."""
         given = ["-e", f"lost_nodes={','.join(self.lost)}", "-e", f"survivor={self.survivor}", *source]
-        plan = self.play(f"look-{kind}", RECOVER, *given)
+        plan = self.site.play(RECOVER, *given)
         acknowledgement = re.search(r"confirm=(\S+)", plan.text)
         if not acknowledgement or plan.changed():
             return f"the plan: status {plan.status}, changed {plan.changed()}, {plan.problem()}"
-        run = self.play(kind, RECOVER, *given, "-e", f"confirm={acknowledgement[1]}")
+        run = self.site.play(RECOVER, *given, "-e", f"confirm={acknowledgement[1]}")
         return run.problem() or self.alone()
 
     def alone(self) -> str:
@@ -86,51 +80,51 @@ class RecoveryCampaign:
         wait_for("the worker's pods as they were", lambda: containers(self.site) == self.before, 60, pause=1)
         return ""
 
-    def from_snapshot(self, kind: str) -> str:
+    def from_snapshot(self) -> str:
         """Recover from a snapshot: only what was written after it may be lost."""
         self.write("old")
         self.snapshot()
         known = tuple(self.written)
         self.write("late")
         self.destroy()
-        return self.recover(kind, "-e", f"snapshot={SNAPSHOT}") or self.kept(*known)
+        return self.recover("-e", f"snapshot={SNAPSHOT}") or self.kept(*known)
 
-    def from_survivor(self, kind: str) -> str:
+    def from_survivor(self) -> str:
         """Recover from the surviving member: everything written before the loss must be kept."""
         self.write("first")
         self.destroy()
-        return self.recover(kind) or self.kept("first")
+        return self.recover() or self.kept("first")
 
     def rejoin(self) -> str:
         """Replace the control planes one at a time. verify reports a complete cluster only after the last one."""
         nodes.recreate(self.site.settings, self.lost)
-        runs = [self.play(f"replace-{name}", REPLACE, "-e", f"nodes={name}") for name in self.lost]
+        runs = [self.site.play(REPLACE, "-e", f"nodes={name}") for name in self.lost]
         left = sorted(members(self.site, self.survivor))
         return problem_of(runs[-1]) or ("" if left == sorted((self.survivor, *self.lost)) else f"members: {left}")
 
     def scale(self) -> str:
         """Replace the destroyed machines with fresh ones and scale etcd."""
         nodes.recreate(self.site.settings, self.lost)
-        problem = problem_of(self.play("scale", SCALE))
+        problem = problem_of(self.site.play(SCALE))
         left = sorted(members(self.site, self.survivor))
         return problem or ("" if left == sorted((self.survivor, *self.lost)) else f"members: {left}")
 
     def settled(self) -> str:
         """`site` must have nothing to do, and verify must pass."""
-        return problem_of(self.play("settled", "site.yml"), unchanged=True)
+        return problem_of(self.site.play("site.yml"), unchanged=True)
 
     def stacked_steps(self) -> Steps:
         return (
-            ("cp2 and cp3 are destroyed: `recover_quorum` from a snapshot", partial(self.from_snapshot, "stacked")),
+            ("cp2 and cp3 are destroyed: `recover_quorum` from a snapshot", self.from_snapshot),
             ("`replace_node` replaces both", self.rejoin),
             ("`site` changes nothing", self.settled),
         )
 
     def external_steps(self) -> Steps:
         return (
-            ("etcd2 and etcd3 are destroyed: `recover_quorum` from etcd1", partial(self.from_survivor, "external")),
+            ("etcd2 and etcd3 are destroyed: `recover_quorum` from etcd1", self.from_survivor),
             ("`scale_etcd` replaces both", self.scale),
-            ("both are destroyed again: `recover_quorum` from a snapshot", partial(self.from_snapshot, "again")),
+            ("both are destroyed again: `recover_quorum` from a snapshot", self.from_snapshot),
             ("`scale_etcd` replaces both again", self.scale),
             ("`site` changes nothing", self.settled),
         )

@@ -14,7 +14,6 @@ from lab.errors import LabError
 from tests.e2e.support import Run, Site
 from tests.faults.recovery.restore import ARCHIVE
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output, slug
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import (
     problem_of,
@@ -50,7 +49,6 @@ class Runbook:
     def play(self, playbook: str, *flags: str, **options: object) -> Run:
         run = self.site.play(f"playbooks/{playbook}.yml", *flags, "-e", json.dumps(options, default=str))
         self.outputs.append(run.text)
-        save_output(slug(f"{type(self).__name__} {len(self.outputs)} {playbook}"), run)
         return run
 
     def install(self) -> str:

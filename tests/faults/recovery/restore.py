@@ -30,7 +30,7 @@ from tests.e2e.workload import NAME, Workload
 from tests.faults.recovery import restore_phases
 from tests.faults.recovery.restored_ledger import RestoredLedger, check_restored
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output, save_text, slug
+from tests.faults.support.cases import save_text, slug
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Passed, outcome, problem_of
@@ -131,17 +131,14 @@ class RestoreCampaign:
         # The latest restore's seconds, in total and until the first write.
         self.seconds = self.first = 0.0
 
-    def play(self, name: str, *words: str, playbook: str = RESTORE, callback: str = "default") -> Run:
+    def play(self, *words: str, playbook: str = RESTORE, callback: str = "default") -> Run:
         """Run the playbook with these extra variables."""
-        run = self.site.play(playbook, *(word for value in words for word in ("-e", value)), callback=callback)
-        save_output(f"restore-{slug(name)}", run)
-        return run
+        return self.site.play(playbook, *(word for value in words for word in ("-e", value)), callback=callback)
 
     def build(self) -> str:
         """Install a cluster with a workload and 100 MB in etcd."""
         self.site.cluster.recreate()
         run = self.site.play("site.yml")
-        save_output("restore-site", run)
         if problem := problem_of(run, unchanged=False):
             return problem
         return self.furnish()
@@ -166,9 +163,9 @@ class RestoreCampaign:
             for pod in pods
         )
 
-    def acknowledgement(self, name: str, *given: str) -> str:
+    def acknowledgement(self, *given: str) -> str:
         """The acknowledgement that the plan asks for. The plan must change nothing."""
-        run = self.play(f"{name} look", f"snapshot={SNAPSHOT}", *given)
+        run = self.play(f"snapshot={SNAPSHOT}", *given)
         found = re.search(r"confirm=(\S+)", run.text)
         if run.status or run.changed() or not found:
             raise LabError(f"the plan: status {run.status}, changed {run.changed()}: {run.problem()}")
@@ -215,11 +212,11 @@ class RestoreCampaign:
         printed: list[str] = []
 
         def read_plan() -> str:
-            words.append(self.acknowledgement("whole"))
+            words.append(self.acknowledgement())
             return ""
 
         def act() -> str:
-            run = self.play("whole", f"snapshot={SNAPSHOT}", *words, callback="quorum.kubeadm.progress")
+            run = self.play(f"snapshot={SNAPSHOT}", *words, callback="quorum.kubeadm.progress")
             printed.append(run.text)
             return run.problem()
 
@@ -251,7 +248,7 @@ class RestoreCampaign:
 
     def again(self) -> str:
         """Running the same command again must not lose newer writes."""
-        run = self.play("again", f"snapshot={SNAPSHOT}", "confirm=give-up-nothing-after-revision-0")
+        run = self.play(f"snapshot={SNAPSHOT}", "confirm=give-up-nothing-after-revision-0")
         problem = run.problem() or (f"changed {run.changed()}" if run.changed() else "")
         if not problem and "There is nothing to do" not in run.text:
             problem = "the run does not say that there is nothing to do"
@@ -264,7 +261,7 @@ class RestoreCampaign:
         for how in (["python3", "-c", FLIP, bad], ["truncate", "-s", "-4096", bad]):
             self.site.on("cp1", "cp", SNAPSHOT, bad)
             self.site.on("cp1", *how)
-            run = self.play(f"damaged {how[0]}", f"snapshot={bad}", "confirm=x")
+            run = self.play(f"snapshot={bad}", "confirm=x")
             if not run.status or run.changed() or "no usable snapshot" not in " ".join(run.text.split()):
                 problems.append(f"{how[0]}: status {run.status}, changed {run.changed()}")
         self.site.on("cp1", "rm", bad)
@@ -275,12 +272,12 @@ class RestoreCampaign:
         told: list[str] = []
 
         def act() -> str:
-            words = self.acknowledgement("killed")
+            words = self.acknowledgement()
             given = ("-e", f"snapshot={SNAPSHOT}", "-e", words)
             for point in POINTS:
                 if not kill_at(self.site, RESTORE, point, *given).reached:
                     told.append(f"the run ended before this point: {point.name}")
-            return self.play("killed", f"snapshot={SNAPSHOT}", words).problem()
+            return self.play(f"snapshot={SNAPSHOT}", words).problem()
 
         result = self.watched("killed", act)
         # A snapshot contains every Secret, so a kill during the copy must not leave it on the controller.
@@ -302,7 +299,7 @@ class RestoreCampaign:
         nodes.recreate(self.site.settings, list(PLANES))
         words = f"confirm=lost-{','.join(PLANES)}"
         given = (f"snapshot={work / 'snapshot.db'}", f"pki_archive={work / 'pki.tar.gz'}", words)
-        run = self.play("from nothing", *given, playbook=CLUSTER)
+        run = self.play(*given, playbook=CLUSTER)
         problem = problem_of(run) or self.same_hash()
         if not problem and self.containers() != pods:
             problem = "the workload's pods were replaced"
@@ -319,10 +316,10 @@ class RestoreCampaign:
         """A control plane that joins after the restore must get a flag that is newer than the snapshot."""
         self.site.on("cp1", "sh", "-c", SAVE)
         planes = f"nodes={','.join(PLANES)}"
-        problem = self.play("flag", planes, POD_SECURITY, playbook="playbooks/rolling_restart.yml").problem()
-        problem = problem or self.play("settings", f"snapshot={SNAPSHOT}", self.acknowledgement("settings")).problem()
+        problem = self.play(planes, POD_SECURITY, playbook="playbooks/rolling_restart.yml").problem()
+        problem = problem or self.play(f"snapshot={SNAPSHOT}", self.acknowledgement()).problem()
         replaced = ("nodes=cp3", "replace_anew=true", POD_SECURITY)
-        problem = problem or self.play("join", *replaced, playbook="playbooks/replace_node.yml").problem()
+        problem = problem or self.play(*replaced, playbook="playbooks/replace_node.yml").problem()
         if not problem and ADMISSION_FLAG not in self.site.on("cp3", "cat", API_MANIFEST):
             problem = f"cp3 runs without {ADMISSION_FLAG}"
         return problem

@@ -35,7 +35,6 @@ from tests.faults.runs.final_state import (
     unsettled,
 )
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output, slug
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Recoverable, outcome, problem_of
@@ -205,7 +204,6 @@ class KillCampaign:
         for operation in [one for one in self.plan.first_of_each_kind() if one.kind_name not in self.known]:
             self.prepare(operation)
             ran = self.site.play(operation.playbook, *operation.arguments)
-            save_output(slug(f"{operation.name} undisturbed"), ran)
             self.last = found = self.settled_state()
             problem = problem_of(ran) or "; ".join([*found.wrong, *unsettled(found.same)])
             self.note(operation, problem)
@@ -239,15 +237,13 @@ class KillCampaign:
 
     def kill(self, operation: Operation, point: Point) -> tuple[bool, list[str], str]:
         """Kill the run, check what still serves, and rerun it. Returns if it was killed, the problems and a note."""
-        before, label = self.prepare(operation), slug(f"{operation.name} {point.name}")
+        before = self.prepare(operation)
         killed = kill_at(self.site, operation.playbook, point, *operation.arguments)
-        save_output(f"{label}-killed", killed)
         statuses, has_begun, problems = self.machine_statuses(), not operation.blank, []
         if unsafe(statuses, operation.servers, has_begun):
             time.sleep(APART)
             problems += [f"unsafe: {found}" for found in unsafe(self.machine_statuses(), operation.servers, has_begun)]
         ran, refusals = self.again(operation)
-        save_output(f"{label}-again", ran)
         self.last, wrong = self.compare(operation, before)
         note = f"{point.name}, in {last_task(killed.text)}; then {tolerance(statuses)}; lock refusals: {refusals}"
         return killed.reached, list(filter(None, [*problems, problem_of(ran), *wrong])), note

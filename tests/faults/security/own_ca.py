@@ -30,11 +30,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.memory_file 
 from lab.podman import exec_argv
 from lab.shell import run as run_command
 from tests.company_ca import Company, Issued, administrator, issued
-from tests.e2e.support import PRIVATE, Run, Site
+from tests.e2e.support import LOGS, PRIVATE, Site
 from tests.faults.operations import operations
 from tests.faults.security import secret_scan
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import LOGS, save_output
+from tests.faults.support.cases import play
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Passed, problem_of, refused
 
@@ -101,12 +101,6 @@ def status_for(site: Site, trusted: str, client: Issued, *issuers: Issued) -> in
         return 0
     finally:
         connection.close()
-
-
-def play(site: Site, playbook: str, *arguments: str) -> Run:
-    run = site.play(f"playbooks/{playbook}.yml", *arguments)
-    save_output(f"own-ca-{playbook}", run)
-    return run
 
 
 def on_control_plane(site: Site, argv: list[str], stdin: str) -> str:

@@ -31,7 +31,7 @@ from tests.e2e.upgrading import GENTLY, watched
 from tests.e2e.workload import Workload
 from tests.faults.security.rotate_key import RotationCampaign
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import observed, save_output, save_text
+from tests.faults.support.cases import observed, save_text
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import StepAction, outcome
@@ -84,11 +84,8 @@ class RenewalCampaign:
             (f"the renewal is killed {len(KILLED)} times, and finishes", self.killed),
         )
 
-    def play(self, name: str, *words: str) -> Run:
-        """Run the renewal and save its output."""
-        run = self.site.play(PLAYBOOK, *GENTLY, *words)
-        save_output(f"renewal-{name}", run)
-        return run
+    def play(self, *words: str) -> Run:
+        return self.site.play(PLAYBOOK, *GENTLY, *words)
 
     def files(self) -> dict[str, dict[str, str]]:
         """Digests of all files with certificates or keys, by control plane."""
@@ -115,13 +112,12 @@ class RenewalCampaign:
 
     def under_the_prober(self) -> str:
         self.workload.start(IMAGE)
-        return self._watched("renewal", lambda: self.play("all", "-e", "renew_all=true").problem())
+        return self._watched("renewal", lambda: self.play("-e", "renew_all=true").problem())
 
     def by_timers(self) -> str:
         """Start the timer units on all control planes at once. Only the Lease serializes them."""
         self.shorten(DUE)
         run = self.site.play("site.yml", "-e", json.dumps({"kube_certificates_renewal_timer": True}))
-        save_output("renewal-timers", run)
         # The run that installed the cluster reserves its host for half an hour, which would block the timer's unit.
         self.site.on(self.planes[0], "rm", "-f", LOCK_FILE)
 
@@ -151,7 +147,7 @@ class RenewalCampaign:
     def second(self) -> str:
         """A second run must change and restart nothing, because nothing is due."""
         files, processes = self.files(), self.site.cluster.processes()
-        run = self.play("second")
+        run = self.play()
         wrong = [run.problem()] if run.problem() else []
         wrong += [f"changed: {run.changed()}"] if run.changed() else []
         wrong += ["files changed"] if self.files() != files else []
@@ -163,7 +159,7 @@ class RenewalCampaign:
         """Kill the renewal twice, then run it to completion."""
         self.shorten(DUE)
         missed = [f"not reached: {point.name}" for point in KILLED if not kill_at(self.site, PLAYBOOK, point).reached]
-        return outcome([*missed, self.whole(self.play("killed"))])
+        return outcome([*missed, self.whole(self.play())])
 
     def whole(self, run: Run) -> str:
         """The problems after a run that should have renewed everything."""
@@ -204,7 +200,7 @@ class RenewalCampaign:
         self._write("cp2", f"{PKI}/ca.crt", self._ca_until(whole, ends))
         try:
             files, processes = self.files(), self.site.cluster.processes()
-            run = self.play(f"ca-{ends.days}-days", "-e", "renew_all=true")
+            run = self.play("-e", "renew_all=true")
             wrong = [] if run.status else ["the renewal was not refused"]
             wrong += ["files changed"] if self.files() != files else []
             wrong += ["processes were restarted"] if self.site.cluster.processes() != processes else []
@@ -272,7 +268,7 @@ class RenewalCampaign:
         if any(map(self.ready, self.planes)):
             return "the API still answered after a restart with expired certificates"
         began = time.monotonic()
-        run = self.play("expired")
+        run = self.play()
         seconds = time.monotonic() - began
         said = (
             "no API server can be used"

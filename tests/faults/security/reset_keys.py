@@ -19,7 +19,6 @@ from tests.e2e.support import Run, Site
 from tests.faults.install.reset import CONFIRM, RESET
 from tests.faults.security import credential_scan, secret_scan
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import problem_of, refused
 
@@ -72,10 +71,8 @@ class ResetKeysCampaign:
         # Secrets that fresh machines already have, such as sshd's host keys.
         self.fresh: dict[str, Any] = {}
 
-    def play(self, name: str, playbook: str, *arguments: str) -> Run:
-        done = self.site.play(playbook, *arguments, inventory=self.site.edit(dedicated_monitor))
-        save_output(f"reset-keys-{name}", done)
-        return done
+    def play(self, playbook: str, *arguments: str) -> Run:
+        return self.site.play(playbook, *arguments, inventory=self.site.edit(dedicated_monitor))
 
     def on_machines(self, module: ModuleType, names: Sequence[str], known: Sequence[str] = ()) -> dict[str, Any]:
         script = Path(str(module.__file__)).read_text(encoding="utf-8")
@@ -98,14 +95,14 @@ class ResetKeysCampaign:
     def refusal(self) -> str:
         self.site.cluster.recreate()
         self.fresh = self.scan(*MACHINES)
-        done = self.play("refused", "site.yml", "-e", "etcd_backup_allow_unencrypted_pki=false")
+        done = self.play("site.yml", "-e", "etcd_backup_allow_unencrypted_pki=false")
         return refused(done, "the backup destination nas would receive")
 
     def build(self) -> str:
-        return problem_of(self.play("site", "site.yml"))
+        return problem_of(self.play("site.yml"))
 
     def back_up(self) -> str:
-        if problem := self.play("backup", BACKUP).problem():
+        if problem := self.play(BACKUP).problem():
             return problem
         if not any(name.startswith("pki-kubernetes-cp1-") for name in self.received("cp2")):
             return "cp2 has no copy of cp1's PKI"
@@ -121,7 +118,7 @@ class ResetKeysCampaign:
         argv.insert(2, "--interactive")
         run(argv, stdin=archive.read_bytes())
         self.site.on("etcd1", "sh", "-c", f"echo other | gzip >{RECEIVED}/{only}")
-        done = self.play("purge", BACKUP)
+        done = self.play(BACKUP)
         if self.received("etcd1") != [only]:
             return done.problem() or f"etcd1 has {self.received('etcd1')}"
         return done.problem() or ("" if only in done.text else "no warning names the archive that was kept")
@@ -156,7 +153,7 @@ class ResetKeysCampaign:
         return "; ".join(problems)
 
     def remove(self) -> str:
-        done = self.play("remove", "playbooks/remove_node.yml", "-e", "nodes=cp2")
+        done = self.play("playbooks/remove_node.yml", "-e", "nodes=cp2")
         report = done.text.partition("List the keys and cluster data")[2].partition("TASK")[0]
         return problem_of(done) or self.left({"cp2": report})
 
@@ -167,7 +164,7 @@ class ResetKeysCampaign:
 
     def rejoin(self) -> str:
         """cp1 is not configured by this run, and has to learn cp2's new key."""
-        if problem := problem_of(self.play("rejoin", "playbooks/add_nodes.yml", "-e", "nodes=cp2")):
+        if problem := problem_of(self.play("playbooks/add_nodes.yml", "-e", "nodes=cp2")):
             return problem
         self.known = self.known.union(*self.on_machines(secret_scan, ["cp2"]).values())
         for name, other in (("cp1", "cp2"), ("cp2", "cp1")):
@@ -176,8 +173,8 @@ class ResetKeysCampaign:
                 return f"{name} made no copy on {other}: {output}"
         return ""
 
-    def reset(self, name: str, *, unchanged: bool = False) -> str:
-        done = self.play(name, RESET, "-e", "nodes=all", *CONFIRM)
+    def reset(self, *, unchanged: bool = False) -> str:
+        done = self.play(RESET, "-e", "nodes=all", *CONFIRM)
         reports = {host: "\n".join(re.findall(rf"^  {host}: .*", done.text, re.MULTILINE)) for host in MACHINES}
         if "keys or cluster data remain on cp1" not in done.text:
             return done.problem() or "the summary does not say that keys remain"
@@ -194,8 +191,8 @@ class ResetKeysCampaign:
             ("`remove_node` of a control plane: only what it lists remains", self.remove),
             ("the next backup does not go to the removed machine", self.after_removal),
             ("`add_nodes` on the same machine: copies go both ways", self.rejoin),
-            ("`reset` of all hosts: only what it lists remains", lambda: self.reset("reset")),
-            ("`reset` again: no change, and the same is listed", lambda: self.reset("again", unchanged=True)),
+            ("`reset` of all hosts: only what it lists remains", self.reset),
+            ("`reset` again: no change, and the same is listed", lambda: self.reset(unchanged=True)),
         )
 
 

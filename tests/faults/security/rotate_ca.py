@@ -25,7 +25,7 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import
 from bench.probing import ASKED, probing, report
 from lab import addons, faults, inventory, nodes
 from lab.shell import wait_for
-from tests.e2e.support import Run, Site
+from tests.e2e.support import Site
 from tests.e2e.upgrading import GENTLY
 from tests.faults.addons.addons_thanos import settle
 from tests.faults.monitoring import alert_faults
@@ -35,7 +35,7 @@ from tests.faults.security import own_ca
 from tests.faults.security import rotate_ca_clients as clients
 from tests.faults.security.rotate_ca_clients import SavedCredentials
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
+from tests.faults.support.cases import play
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Passed, problem_of, refused
@@ -60,12 +60,6 @@ UNFINISHED = 'ALERTS{alertname="CaRotationUnfinished"}'
 TOP = "kubectl --kubeconfig /etc/kubernetes/admin.conf top nodes 2>&1 || echo '<unknown>'"
 ETCDCTL = f"etcdctl --cacert {PKI}/etcd/ca.crt --cert {PKI}/etcd/peer.crt --key {PKI}/etcd/peer.key"
 SETUP = f"Steps 201 to 209 have three control planes, and clients send {RATE:g} requests a second."
-
-
-def play(site: Site, playbook: str, *arguments: str) -> Run:
-    run = site.play(f"playbooks/{playbook}.yml", *arguments)
-    save_output(f"rotate-{playbook}", run)
-    return run
 
 
 def rotate(site: Site, *arguments: str) -> str:
@@ -136,7 +130,6 @@ def preview(site: Site) -> str:
 def killed_and_resumed(site: Site) -> str:
     def work() -> str:
         killed = kill_at(site, "playbooks/rotate_ca.yml", SIGNING, *GENTLY)
-        save_output("rotate-killed", killed)
         if not killed.reached:
             return f"the run ended before {SIGNING.name}: {killed.text[-900:]}"
         return refused(play(site, "rotate_ca", *DROP), "not every host signs") or rotate(site, *GENTLY)
@@ -267,7 +260,6 @@ def leak(site: Site) -> str:
     if problem := shut_out_without_worker(site, options):
         return problem
     killed = kill_at(site, "playbooks/rotate_ca.yml", Point("the shut-out", r"TASK \[Load balancers"), *options)
-    save_output("rotate-killed", killed)
     if not killed.reached or (status := old.status(site.admin, "/api/v1/secrets")) != 403:
         return f"the leaked certificate gets {status}" if killed.reached else f"not killed: {killed.text[-900:]}"
     run = play(site, "rotate_ca", *options)

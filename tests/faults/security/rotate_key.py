@@ -18,8 +18,7 @@ from bench.probing import ASKED, RATE, probing, report
 from lab.errors import LabError
 from lab.podman import exec_argv
 from lab.shell import output
-from tests.e2e.support import Run, Site
-from tests.faults.support.cases import save_output
+from tests.e2e.support import Site
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import outcome, problem_of
@@ -105,11 +104,6 @@ class RotationCampaign:
             wrong += [f"{name}: {left}"] if left else []
         return "; ".join([*wrong, *filter(None, [self.unreadable()])])
 
-    def keep(self, name: str, run: Run) -> str:
-        """Save the run's output and return its problem."""
-        save_output(f"rotate-{name}", run)
-        return problem_of(run, unchanged=False)
-
     def planned(self) -> str:
         """`--check` must print the plan and change nothing."""
         run = self.site.play(ROTATE, "--check")
@@ -120,7 +114,7 @@ class RotationCampaign:
         """Rotate the key while the prober runs."""
         out = self.site.cluster.work / "probes" / "rotate-key"
         with probing(self.site.cluster, out, RATE, ASKED):
-            problem = self.keep("whole", self.site.play(ROTATE)) or self.ends_with("key2")
+            problem = problem_of(self.site.play(ROTATE)) or self.ends_with("key2")
         api = report(out)
         problems = [problem, *(f"the ledger: {problem}" for problem in api["ledger"]["problems"])]
         if api["longest_gap"] > LONGEST_GAP:
@@ -141,5 +135,5 @@ class RotationCampaign:
             ("`rotate_encryption_key --check` prints the plan, and changes nothing", self.planned),
             ("`rotate_encryption_key` under the prober", self.watched),
             *((f"the next rotation is killed when {point.name}", partial(self.kill, point)) for point in POINTS),
-            ("that rotation finishes", lambda: self.keep("killed", self.site.play(ROTATE)) or self.ends_with("key3")),
+            ("that rotation finishes", lambda: problem_of(self.site.play(ROTATE)) or self.ends_with("key3")),
         ]

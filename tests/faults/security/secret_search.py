@@ -29,7 +29,6 @@ from tests.faults.security import secret_scan
 from tests.faults.security.renewal import KILLED as RENEW_POINTS
 from tests.faults.security.rotate_key import POINTS as ROTATE_POINTS
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
 from tests.faults.support.killing import KilledRun, Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 
@@ -108,7 +107,7 @@ class SecretSearchCampaign:
         told = subprocess.run(argv, input="\n".join(known), capture_output=True, text=True, check=False).stdout
         return sorted(set(told.splitlines()))
 
-    def loud(self, act: Callable[[], Run | KilledRun], name: str) -> Run | KilledRun:
+    def loud(self, act: Callable[[], Run | KilledRun]) -> Run | KilledRun:
         """Run with maximum verbosity, searching the command lines of all processes meanwhile."""
         self.kept.mkdir(exist_ok=True)
         environment = {
@@ -122,19 +121,17 @@ class SecretSearchCampaign:
             ended = act()
         self.processes |= watch.seen
         self.printed.append(ended.text)
-        save_output(f"secrets-{name}", ended)
         return ended
 
     def killed(self, playbook: str, point: Point, *arguments: str) -> str:
         """Kill the run at this point and search immediately."""
-        name = f"{Path(playbook).stem}-killed"
-        ended = self.loud(lambda: kill_at(self.site, playbook, point, *LOUD, *arguments), name)
+        ended = self.loud(lambda: kill_at(self.site, playbook, point, *LOUD, *arguments))
         reached = isinstance(ended, KilledRun) and ended.reached
         return self.search(killed=True) if reached else "the run ended before this point, so nothing was tested"
 
     def ended(self, playbook: str, *arguments: str) -> str:
         """Run the playbook to completion, then search."""
-        done = self.loud(lambda: self.site.play(playbook, *LOUD, *arguments), Path(playbook).stem)
+        done = self.loud(lambda: self.site.play(playbook, *LOUD, *arguments))
         problem = done.problem() if isinstance(done, Run) else ""
         return problem or self.search()
 

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import json
 import re
-import time
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
@@ -34,7 +33,6 @@ from tests.faults.recovery.restore import DRAINED, ETCDCTL
 from tests.faults.simulation.soak_backups import Backups
 from tests.faults.simulation.soak_rounds import RunResult
 from tests.faults.simulation.soak_tracker import Facts, facts_of
-from tests.faults.support.cases import save_output
 from tests.faults.support.killing import Point, kill_at
 from tests.lanes import KUBE_VERSION
 from tests.model import actions
@@ -107,7 +105,6 @@ class LabCluster:
         variables = json.dumps({**options, "verify_output_file": str(report)})
         environment = failed_runs.recording(failures)
         run = kill_at(self.site, f"playbooks/{playbook}.yml", point, "-e", variables, **environment)
-        save_output(f"soak-{time.strftime('%H%M%S')}-{playbook}", run)
         if run.reached and kill_after:
             return RunResult(KILLED), run.text
         rows = json.loads(report.read_text(encoding="utf-8"))["verify"]["rows"] if report.exists() else []

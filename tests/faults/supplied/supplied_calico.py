@@ -121,7 +121,7 @@ class CalicoSteps:
     def install(self) -> str:
         if self.cluster.network != CALICO:
             raise LabError("This step needs Calico.", "Supply images/calico.tar in ADDON_FILES, and use a new lab")
-        return self.cluster.install("calico", ())
+        return self.cluster.install(())
 
     def enforce(self) -> str:
         self.deploy()
@@ -137,12 +137,12 @@ class CalicoSteps:
         return "" if "dev vxlan.calico" in route else f"the traffic is not encapsulated: {route}"
 
     def unchanged(self) -> str:
-        return problem_of(self.cluster.play("calico-again", "site.yml"), unchanged=True)
+        return problem_of(self.cluster.site.play("site.yml"), unchanged=True)
 
     def replace(self) -> str:
         self.deploy()
         LossCampaign(self.site).cut_off(WORKER, blank=[WORKER])()
-        return problem_of(self.cluster.play("calico-replace", REPLACE, "-e", f"nodes={WORKER}")) or self.admits(FRIEND)
+        return problem_of(self.cluster.site.play(REPLACE, "-e", f"nodes={WORKER}")) or self.admits(FRIEND)
 
     def upgrade(self) -> str:
         kubelets = self.cluster.field(NAMESPACE, "nodes", ".items[*].status.nodeInfo.kubeletVersion")
@@ -153,7 +153,7 @@ class CalicoSteps:
         self.site.version = KUBE_VERSION
         # This builds the new version's bundle.
         self.cluster.add(())
-        upgraded = self.cluster.play("calico-upgrade", UPGRADE, "-e", "allow_downtime=true")
+        upgraded = self.cluster.site.play(UPGRADE, "-e", "allow_downtime=true")
         if problem := problem_of(upgraded) or self.admits(FRIEND):
             return problem
         self.site.kubectl("-n", NAMESPACE, "delete", "daemonsets", "--all")
@@ -165,10 +165,10 @@ class CalicoSteps:
         if "vxlan.calico" not in search.left("w1"):
             return "the search for leftovers does not find Calico on a running node"
         self.deploy()
-        if problem := problem_of(self.cluster.play("calico-remove", "playbooks/remove_node.yml", *node)):
+        if problem := problem_of(self.cluster.site.play("playbooks/remove_node.yml", *node)):
             return problem
         left = search.left(WORKER)
-        return problem_of(self.cluster.play("calico-add", ADD, *node)) or left or self.admits(FRIEND)
+        return problem_of(self.cluster.site.play(ADD, *node)) or left or self.admits(FRIEND)
 
 
 def steps(cluster: SuppliedCluster) -> Steps:

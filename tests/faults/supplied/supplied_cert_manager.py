@@ -128,7 +128,7 @@ class Certificates:
     def install(self) -> str:
         self.acme.up()
         settings = {"acme_email": f"ops@{addons.DOMAIN}", **self.acme.addon_settings()}
-        return self.cluster.install(NAME, ("metallb", "traefik", NAME), {NAME: settings})
+        return self.cluster.install(("metallb", "traefik", NAME), {NAME: settings})
 
     def from_ca(self) -> str:
         self.deploy()
@@ -152,13 +152,13 @@ class Certificates:
         return Passed(f"ACME certificates that last {LIFETIME_SECONDS} s")
 
     def gateway(self) -> str:
-        if problem := self.cluster.install(f"{NAME}-gateway", ["gateway-api"]):
+        if problem := self.cluster.install(["gateway-api"]):
             return problem
         self.cluster.apply(*application(self.cluster.image), *acme_gateway())
         return self.from_acme(GATEWAY_HOST)
 
     def unchanged(self) -> str:
-        return problem_of(self.cluster.play(f"{NAME}-again", "site.yml"), unchanged=True)
+        return problem_of(self.cluster.site.play("site.yml"), unchanged=True)
 
     def removed(self) -> str:
         if NAME not in self.cluster.records() and (problem := self.install()):

@@ -31,7 +31,7 @@ def pod_kill(cluster: SuppliedCluster) -> str:
 
 
 def steps(cluster: SuppliedCluster) -> Steps:
-    install = partial(cluster.install, ADDON, ["cert-manager", ADDON])
+    install = partial(cluster.install, ["cert-manager", ADDON])
     return [
         ("`site` installs Chaos Mesh, and `verify` runs an experiment", install),
         ("a pod-kill experiment spares a namespace without the annotation", partial(pod_kill, cluster)),

@@ -91,7 +91,7 @@ class SuppliedCluster(AddonCampaign):
         left += self.site.kubectl("get", *labeled, "-o", "name").split()
         return f"left: {left}" if left else ""
 
-    def install(self, label: str, names: Sequence[str], settings: addons.AddonSettings | None = None) -> str:
+    def install(self, names: Sequence[str], settings: addons.AddonSettings | None = None) -> str:
         """Add these add-ons and run site, which builds the cluster if there is none. Returns the problem, or ""."""
         if not self.built:
             self.prepare_machines()
@@ -100,10 +100,10 @@ class SuppliedCluster(AddonCampaign):
         nodes.favour(self.site.settings, self.site.admin)
         is_repeated = self.built and bool(names) and names[-1] in self.records()
         self.built = True
-        if (problem := self.installed(label, list(self.chosen()))) or not is_repeated:
+        if (problem := self.installed(list(self.chosen()))) or not is_repeated:
             return problem
         # site skips the proofs of an add-on that it has not changed.
-        return problem_of(self.play(f"{label}-verify", "playbooks/verify.yml"))
+        return problem_of(self.site.play("playbooks/verify.yml"))
 
     def run_pod(self, namespace: str, name: str, container: Object, **spec: Any) -> None:
         """Create a pod with one container that never restarts, and wait until it has started."""

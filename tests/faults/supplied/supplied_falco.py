@@ -27,7 +27,7 @@ def shell_is_reported(cluster: SuppliedCluster) -> str:
 
 def steps(cluster: SuppliedCluster) -> Steps:
     return [
-        ("`site` installs Falco", partial(cluster.install, ADDON, [ADDON])),
+        ("`site` installs Falco", partial(cluster.install, [ADDON])),
         ("a shell in a container raises an event", partial(shell_is_reported, cluster)),
         ("`remove_addon` removes Falco", partial(cluster.uninstall, ADDON)),
     ]

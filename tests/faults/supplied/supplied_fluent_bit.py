@@ -72,7 +72,7 @@ class FluentBitSteps:
 
     def install(self) -> str:
         self.store.start()
-        return self.cluster.install(ADDON, [ADDON], {ADDON: manual_settings(self.store.address)})
+        return self.cluster.install([ADDON], {ADDON: manual_settings(self.store.address)})
 
     def metadata(self) -> str:
         self.store.start()

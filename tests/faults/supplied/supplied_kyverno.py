@@ -49,7 +49,7 @@ class KyvernoSteps:
         self.cluster, self.site = cluster, cluster.site
 
     def install(self) -> str:
-        return self.cluster.install(NAME, [NAME], {NAME: {"exempt_namespaces": [EXEMPT]}})
+        return self.cluster.install([NAME], {NAME: {"exempt_namespaces": [EXEMPT]}})
 
     def with_policy(self, step: Callable[[], str]) -> str:
         """Install Kyverno if it is missing, enforce the policy, and run the step."""

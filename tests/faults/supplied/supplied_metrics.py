@@ -101,7 +101,7 @@ class MetricsSteps:
 
     def install(self, name: str, **settings: str) -> str:
         self.cluster.apply(*application(self.cluster.image, 0))
-        return self.cluster.install(name, [name], {name: {"prometheus_url": self.start_prometheus(), **settings}})
+        return self.cluster.install([name], {name: {"prometheus_url": self.start_prometheus(), **settings}})
 
     def scale(self, length: int, replicas: int) -> None:
         self.cluster.apply(*application(self.cluster.image, length))

@@ -95,10 +95,10 @@ class RookSteps:
         inventory.write(self.lab, self.site.inventory)
         storage = [{"name": node, "devices": [disks.attach(self.lab, node)]} for node in STORAGE_NODES]
         settings = {"nodes": storage, "fuse": True, "default_class": True, "osd_memory": "2Gi"}
-        return self.cluster.install(ADDON, [ADDON], {ADDON: settings})
+        return self.cluster.install([ADDON], {ADDON: settings})
 
     def unchanged(self) -> str:
-        return problem_of(self.cluster.play("rook-again", "site.yml"), unchanged=True)
+        return problem_of(self.cluster.site.play("site.yml"), unchanged=True)
 
     def node_lost(self) -> str:
         self.start_writer(FIRST)
@@ -114,7 +114,7 @@ class RookSteps:
         self.cluster.wait(f"The loss of the OSD on {FIRST}", lambda: self.ready_osds() == len(STORAGE_NODES) - 1)
         for names in (f"{SECOND},{THIRD}", SECOND):
             options = f"nodes={names} drain_policy=force addon_gates_skip={ADDON} drain_wait_seconds=10"
-            run = self.cluster.play("rook-last-copy", "playbooks/remove_node.yml", "-e", options)
+            run = self.cluster.site.play("playbooks/remove_node.yml", "-e", options)
             if problem := refused(run, "the last copy", f"down on {FIRST}"):
                 return f"{names}: {problem}"
         faults.start(self.lab, [FIRST])
@@ -133,7 +133,7 @@ class RookSteps:
     def reboot(self) -> str:
         self.start_writer(THIRD)
         options = f"nodes={FIRST},{SECOND} {self.status_hook('before')} {self.status_hook('after')}"
-        run = self.cluster.play("rook-reboot", "playbooks/reboot.yml", "-e", options)
+        run = self.cluster.site.play("playbooks/reboot.yml", "-e", options)
         written, phase = self.log("writer"), self.phase("writer")
         self.delete_pod("writer")
         if problem := problem_of(run) or ("" if phase == "Running" else "a write failed"):

@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What several campaigns do: save a run's output, lose a machine, and describe what the clients saw."""
+"""What several campaigns do: run a playbook, lose a machine, and describe what the clients saw."""
 
 from __future__ import annotations
 
@@ -11,14 +11,12 @@ import time
 from collections.abc import Sequence
 from pathlib import Path
 
-from lab import faults, inventory, nodes
+from lab import faults, nodes
+from lab import inventory as lab_inventory
 from lab.errors import LabError
-from lab.settings import CHECKOUT
-from tests.e2e.support import Run, Site
+from tests.e2e.support import LOGS, Run, Site
 from tests.e2e.upgrading import Watched
-from tests.faults.support.killing import KilledRun
 
-LOGS = Path(CHECKOUT, ".build", "logs")
 BACKUPS = "/var/backups/kubernetes"
 # The delay between losing a machine and running the command, which is refused until the machine's Lease is old enough
 # to consider it dead.
@@ -36,11 +34,9 @@ def save_text(name: str, text: str) -> None:
     (LOGS / f"{name}.log").write_text(text, encoding="utf-8")
 
 
-def save_output(name: str, run: Run | KilledRun) -> None:
-    """Save a run's output to .build/logs, with the duration of each task."""
-    save_text(name, run.text)
-    if isinstance(run, Run):
-        (LOGS / f"{name}.json").write_text(json.dumps(run.budget, indent=1), encoding="utf-8")
+def play(site: Site, playbook: str, *arguments: str, inventory: Path | None = None) -> Run:
+    """Run a playbook of the collection by its name."""
+    return site.play(f"playbooks/{playbook}.yml", *arguments, inventory=inventory)
 
 
 def containers(site: Site) -> dict[str, list[object]]:
@@ -73,7 +69,7 @@ def lose(site: Site, name: str) -> None:
     faults.kill(site.settings, [name])
     time.sleep(UNSEEN_SECONDS)
     nodes.recreate(site.settings, [name])
-    inventory.write(site.settings, site.inventory)
+    lab_inventory.write(site.settings, site.inventory)
 
 
 def newest_backup(site: Site, hosts: Sequence[str], ending: str) -> tuple[str, str]:

@@ -16,7 +16,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from lab.settings import CHECKOUT
-from tests.e2e.support import PLAYBOOK, Site
+from tests.e2e.support import PLAYBOOK, Site, save_run
 
 
 @dataclass(frozen=True)
@@ -43,11 +43,11 @@ def kill_at(site: Site, playbook: str, point: Point, *arguments: str, **environm
     env = {**os.environ, "PYTHONUNBUFFERED": "1", "ANSIBLE_NOCOLOR": "1", "ANSIBLE_STDOUT_CALLBACK": "default"}
     env |= environment
     version = ["-e", f"kube_version={site.version}"] if site.version else []
+    argv = [str(PLAYBOOK), playbook, "-i", str(site.inventory), *version, *arguments]
     with tempfile.TemporaryDirectory() as sockets:
         env["ANSIBLE_SSH_CONTROL_PATH_DIR"] = sockets
         process = subprocess.Popen(
-            [str(PLAYBOOK), playbook, "-i", str(site.inventory), *version, *arguments],
-            cwd=CHECKOUT, env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            argv, cwd=CHECKOUT, env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             encoding="utf-8", start_new_session=True,
         )  # fmt: skip
         timer = threading.Timer(point.seconds, os.killpg, (process.pid, signal.SIGKILL))
@@ -63,18 +63,19 @@ def kill_at(site: Site, playbook: str, point: Point, *arguments: str, **environm
                     timer.start()
         process.wait()
         timer.cancel()
+    save_run(argv, "".join(lines))
     return KilledRun(process.returncode == -signal.SIGKILL, "".join(lines), process.returncode)
 
 
 def kill_when(site: Site, playbook: str, reached: Callable[[], bool]) -> KilledRun:
     """Start the playbook and kill its process group once `reached` is true. This can stop it inside a task."""
+    argv = [str(PLAYBOOK), playbook, "-i", str(site.inventory), "-e", f"kube_version={site.version}"]
     with tempfile.TemporaryDirectory() as sockets, tempfile.TemporaryFile("w+", encoding="utf-8") as log:
         env = {**os.environ, "PYTHONUNBUFFERED": "1", "ANSIBLE_NOCOLOR": "1", "ANSIBLE_SSH_CONTROL_PATH_DIR": sockets}
         if site.programs:
             env["PATH"] = f"{site.programs}:{env['PATH']}"
         process = subprocess.Popen(
-            [str(PLAYBOOK), playbook, "-i", str(site.inventory), "-e", f"kube_version={site.version}"],
-            cwd=CHECKOUT, env=env, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT,
+            argv, cwd=CHECKOUT, env=env, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT,
             start_new_session=True,
         )  # fmt: skip
         try:
@@ -85,4 +86,6 @@ def kill_when(site: Site, playbook: str, reached: Callable[[], bool]) -> KilledR
                 os.killpg(process.pid, signal.SIGKILL)
             process.wait()
         log.seek(0)
-        return KilledRun(process.returncode == -signal.SIGKILL, log.read())
+        text = log.read()
+    save_run(argv, text)
+    return KilledRun(process.returncode == -signal.SIGKILL, text)

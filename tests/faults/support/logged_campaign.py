@@ -10,9 +10,8 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from pathlib import Path
 
 from lab.shell import say
-from tests.e2e.support import Run, Site
+from tests.e2e.support import LOGS, Run, Site
 from tests.faults.support import logged_run, numbered_steps
-from tests.faults.support.cases import LOGS
 from tests.faults.support.cut_points import CutPoint
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 

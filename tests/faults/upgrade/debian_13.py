@@ -25,7 +25,6 @@ from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY
 from tests.faults.operations.operations_reboot import BOOTS, cordoned, leftovers, on_each, prepare
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep
 from tests.faults.support.steps import Failed, Passed, problem_of
 
@@ -82,13 +81,11 @@ def install(site: Site) -> str:
     for number, name in enumerate(MACHINES):
         path, text = list(SOURCES.items())[number % len(SOURCES)]
         inside(site.settings, name, f"echo '{text}' >{path}")
-    return problem_of(play(site, "site", "site"))
+    return problem_of(play(site, "site"))
 
 
-def play(site: Site, name: str, playbook: str, *arguments: str) -> Run:
-    run = site.play(f"playbooks/{playbook}.yml", *GENTLY, *arguments)
-    save_output(f"debian-13-{name}", run)
-    return run
+def play(site: Site, playbook: str, *arguments: str) -> Run:
+    return site.play(f"playbooks/{playbook}.yml", *GENTLY, *arguments)
 
 
 def stopped_at(site: Site, run: Run, name: str) -> str:
@@ -114,11 +111,11 @@ def maintain(site: Site) -> str:
     visits = site.work / "visits"
     visits.write_text("", encoding="utf-8")
     options = ("-e", json.dumps({"roll_drained_tasks": str(TASKS), "visits_file": str(visits)}))
-    failed = play(site, "maintain-failed", "maintain", *options)
+    failed = play(site, "maintain", *options)
     first = visits.read_text(encoding="utf-8").split()
     if len(first) != 2:
         return f"the tasks ran on {first}: {failed.problem()}"
-    if problem := stopped_at(site, failed, first[1]) or problem_of(play(site, "maintain", "maintain", *options)):
+    if problem := stopped_at(site, failed, first[1]) or problem_of(play(site, "maintain", *options)):
         return problem
     seen = visits.read_text(encoding="utf-8").split()
     is_resumed = seen[2] == first[1] and sorted(seen) == sorted([*MACHINES, first[1]])
@@ -131,11 +128,11 @@ def upgrade(site: Site) -> str:
     for name in MACHINES:
         inside(site.settings, name, KILL_HALFWAY.format(unit=debian_upgrade.UNIT if name == WORKER else "ssh"))
     options = ("-e", "roll_drained_tasks=quorum.kubeadm.debian_13")
-    if problem := stopped_at(site, play(site, "reboot-failed", "reboot", *options), WORKER):
+    if problem := stopped_at(site, play(site, "reboot", *options), WORKER):
         return problem
     if (boots := inside(site.settings, WORKER, f"wc -l <{BOOTS}")) != "0":
         return f"{WORKER} booted {boots} times after its upgrade had failed"
-    problems = [problem_of(play(site, "reboot", "reboot", *options)) or leftovers(site, list(MACHINES))]
+    problems = [problem_of(play(site, "reboot", *options)) or leftovers(site, list(MACHINES))]
     problems += [f"a file has changed on {name}" for name, text in on_each(site, KEPT).items() if text != before[name]]
     expected = ["Debian 13", "Python 3.13", "777", "/var/lib/lab-killed"]
     problems += [f"{name}: {text}" for name, text in on_each(site, UPGRADED).items() if text.splitlines() != expected]
@@ -145,10 +142,10 @@ def upgrade(site: Site) -> str:
 def converged(site: Site) -> str:
     """Debian 13's keepalived can check HAProxy more often than once a second, and `site` makes use of that."""
     expected = {name: text.replace("interval 1\n", "interval 0.3\n") for name, text in on_each(site, KEPT).items()}
-    run = play(site, "site-adapts", "site")
+    run = play(site, "site")
     if others := [task for task in run.changed_tasks() if "kube_lb" not in task]:
         return f"changed: {others}"
-    problems = [problem_of(run) or problem_of(play(site, "site-again", "site"), unchanged=True)]
+    problems = [problem_of(run) or problem_of(play(site, "site"), unchanged=True)]
     problems += [f"unexpected files on {name}" for name, text in on_each(site, KEPT).items() if text != expected[name]]
     return "; ".join(filter(None, problems))
 
@@ -172,6 +169,6 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
         ("`reboot` upgrades to Debian 13, fails on the worker and resumes", partial(probed, site, upgrade)),
         ("`site` then changes only the interval of keepalived's check", partial(probed, site, converged)),
         ("the machine with the VIP loses power, and another one responds", partial(take_over, site)),
-        ("`verify` passes once it is back", lambda: problem_of(play(site, "verify", "verify"))),
+        ("`verify` passes once it is back", lambda: problem_of(play(site, "verify"))),
     ]
     return numbered_steps.run(site, {1: steps}, only)

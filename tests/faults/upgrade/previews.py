@@ -8,12 +8,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from lab.releases import RELEASES
-from tests.e2e.support import Run, Site
+from tests.e2e.support import Site
 from tests.e2e.upgrading import GENTLY
 from tests.faults.install.reset import CONFIRM, RESET
 from tests.faults.recovery.restore import CLUSTER
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import newest_backup, save_output
+from tests.faults.support.cases import newest_backup
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import problem_of
 from tests.faults.upgrade.upgrades import UPGRADE
@@ -37,23 +37,18 @@ class PreviewCampaign:
         self.site = site
         self.site.admin = "cp1"
 
-    def play(self, name: str, playbook: str, *arguments: str) -> Run:
-        run = self.site.play(playbook, *arguments)
-        save_output(f"previews-{name}", run)
-        return run
-
     def write(self, name: str) -> None:
         self.site.kubectl("create", "configmap", name)
 
     def begin(self) -> str:
         self.site.cluster.recreate()
-        problem = problem_of(self.play("site", "site.yml"))
+        problem = problem_of(self.site.play("site.yml"))
         return problem or self.back_up()
 
     def back_up(self) -> str:
         """Write an object, take a backup and fetch its files to the controller."""
         self.write(KEPT)
-        if problem := self.play("backup", "playbooks/backup_etcd.yml").problem():
+        if problem := self.site.play("playbooks/backup_etcd.yml").problem():
             return problem
         for ending, name in FILES.items():
             host, path = newest_backup(self.site, PLANES, ending)
@@ -62,7 +57,7 @@ class PreviewCampaign:
 
     def upgrade(self) -> str:
         self.site.version = PREVIEW
-        problem = problem_of(self.play("upgrade", UPGRADE, *GENTLY)) or self.other_version()
+        problem = problem_of(self.site.play(UPGRADE, *GENTLY)) or self.other_version()
         if not problem:
             self.write(LOST)
         return problem
@@ -72,12 +67,12 @@ class PreviewCampaign:
         found = set(self.site.kubectl("get", "nodes", "-o", VERSIONS).split())
         return "" if found == {f"v{self.site.version}"} else f"the kubelets run {sorted(found)}"
 
-    def unchanged(self, name: str) -> str:
-        return problem_of(self.play(name, "site.yml"), unchanged=True)
+    def unchanged(self) -> str:
+        return problem_of(self.site.play("site.yml"), unchanged=True)
 
     def clean(self) -> str:
         """Kubelets on the newer version have to be removed too."""
-        return self.play("reset", RESET, "-e", "nodes=all", *CONFIRM).problem()
+        return self.site.play(RESET, "-e", "nodes=all", *CONFIRM).problem()
 
     def go_back(self) -> str:
         self.site.version = KUBE_VERSION
@@ -87,7 +82,7 @@ class PreviewCampaign:
             "confirm": f"lost-{','.join(PLANES)}",
         }
         words = [word for name, value in given.items() for word in ("-e", f"{name}={value}")]
-        problem = problem_of(self.play("back", CLUSTER, *words)) or self.other_version()
+        problem = problem_of(self.site.play(CLUSTER, *words)) or self.other_version()
         objects = self.site.kubectl("get", "configmap", "-o", "name") if not problem else ""
         if not problem and (KEPT not in objects or LOST in objects):
             problem = f"not the objects of the backup: {objects.split()}"
@@ -97,10 +92,10 @@ class PreviewCampaign:
         return (
             (f"`site` with {KUBE_VERSION}, `backup_etcd`", self.begin),
             (f"`upgrade` to {PREVIEW}", self.upgrade),
-            ("`site`: nothing changes", lambda: self.unchanged("preview")),
+            ("`site`: nothing changes", self.unchanged),
             ("`reset` of all machines", self.clean),
             (f"`restore_cluster` with {KUBE_VERSION}", self.go_back),
-            ("`site`: nothing changes", lambda: self.unchanged("end")),
+            ("`site`: nothing changes", self.unchanged),
         )
 
 

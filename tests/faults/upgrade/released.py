@@ -28,7 +28,7 @@ from tests.faults.networking.proxy_lab import require
 from tests.faults.recovery.restore import RestoreCampaign
 from tests.faults.security.rotate_ca import PKI, no_remains
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import BACKUPS, containers, lose, newest_backup, observed, save_output
+from tests.faults.support.cases import BACKUPS, containers, lose, newest_backup, observed
 from tests.faults.support.killing import KilledRun, Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import outcome, problem_of, refused
@@ -67,9 +67,7 @@ class ReleasedCampaign:
 
     def play(self, playbook: str, *variables: str) -> Run:
         words = (word for variable in variables for word in ("-e", variable))
-        run = self.site.play(f"playbooks/{playbook}.yml", *words)
-        save_output(f"released-{playbook}", run)
-        return run
+        return self.site.play(f"playbooks/{playbook}.yml", *words)
 
     def play_released(self, playbook: str, *variables: str, killed_at: Point = THE_END) -> KilledRun:
         """Run a playbook of the release, which cannot load anything from this checkout."""
@@ -82,7 +80,6 @@ class ReleasedCampaign:
             ANSIBLE_COLLECTIONS_PATH=str(self.collections),
             ANSIBLE_COLLECTIONS_SCAN_SYS_PATH="false",
         )
-        save_output(f"released-{RELEASE}-{playbook}", run)
         is_expected = not run.status if killed_at is THE_END else run.reached
         require(is_expected, f"{playbook} of {RELEASE} ended with status {run.status}. {first_errors(run.text)}")
         return run
@@ -154,7 +151,7 @@ class ReleasedCampaign:
 
     def restore_etcd(self) -> str:
         snapshot, etcd = f"snapshot={BACKUPS}/{self.backup_file('db').name}", RestoreCampaign(self.site)
-        run = self.play("restore_etcd", snapshot, etcd.acknowledgement("released", snapshot))
+        run = self.play("restore_etcd", snapshot, etcd.acknowledgement(snapshot))
         return run.problem() or etcd.same_hash() or self.other_objects()
 
     def replace(self) -> str:

@@ -23,7 +23,7 @@ from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, state, watched
 from tests.e2e.workload import NAME, Workload
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import observed, save_output
+from tests.faults.support.cases import observed
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import StepAction, outcome
@@ -109,7 +109,6 @@ class UpgradeCampaign:
         self.undisturbed.unlink(missing_ok=True)
         with watched(self.site, Workload(self.site), "upgrade") as seen:
             run = self.run()
-            save_output("upgrade-whole", run)
             end = state(self.site)
         if run.status:
             return outcome([run.problem(), *seen.problems], observed(seen))
@@ -128,7 +127,6 @@ class UpgradeCampaign:
         with watched(self.site, Workload(self.site), f"upgrade-{name}") as seen:
             problems = [disturb() for disturb in disturbances]
             run = self.run()
-            save_output(f"upgrade-{name}", run)
             problems.append(run.problem() or self.differs())
         return outcome([*problems, *seen.lost], observed(seen), is_recoverable=True)
 
@@ -152,7 +150,6 @@ class UpgradeCampaign:
         faults.kill(self.site.settings, ["cp2"])
         time.sleep(5)
         run = self.run()
-        save_output("upgrade-away-before", run)
         words = " ".join(run.text.split())
         wrong = [] if run.status else ["the upgrade was not refused without cp2"]
         if "of 3 voters healthy, quorum 2" not in words:
@@ -186,7 +183,6 @@ class UpgradeCampaign:
         order = self.once('"step": "finished"', lambda: faults.kill(self.site.settings, ["cp3"]))
         run = self.run()
         order.set()
-        save_output("upgrade-away-in-the-middle", run)
         wrong = [] if run.status else ["the upgrade did not stop"]
         if "Not finished:" not in " ".join(run.text.split()):
             wrong.append("the run does not list what is left")
@@ -203,7 +199,6 @@ class UpgradeCampaign:
         order = self.once('"event": "started"', lambda: workload.start(IMAGE, budget=2))
         run = self.run("-e", "drain_seconds=10")
         order.set()
-        save_output("upgrade-blocked", run)
         wrong = [] if run.status else ["the upgrade did not fail"]
         if f"default/{NAME}" not in " ".join(run.text.split()):
             wrong.append("the message does not name the budget")

@@ -28,7 +28,6 @@ from lab.shell import wait_for
 from tests.e2e.support import Site
 from tests.faults.install.reset import LEFT_SCRIPT
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_output
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import outcome, problem_of
 
@@ -96,16 +95,14 @@ class VmCampaign:
             ("the container nodes are Ready", self.cluster),
             ("a VM is running, with cgroup v2, active swap and no Kubernetes modules loaded", self.boot),
             ("`add_nodes`: swap off, modules loaded, AppArmor enforcing, default limits", self.join),
-            ("`verify`", lambda: self.play("verify", "verify")),
+            ("`verify`", lambda: self.play("verify")),
             ("reboot with a swap entry in `/etc/fstab`: swap stays off, and `verify` passes", self.reboot),
             ("`rolling_restart` restarts its kubelet and containerd", self.restart),
             ("`remove_node` leaves no Node, process, mount, interface, rule or credential", self.remove),
         ]
 
-    def play(self, label: str, playbook: str, *arguments: str) -> str:
-        run = self.site.play(f"playbooks/{playbook}.yml", *arguments)
-        save_output(f"vm-{label}", run)
-        return problem_of(run)
+    def play(self, playbook: str, *arguments: str) -> str:
+        return problem_of(self.site.play(f"playbooks/{playbook}.yml", *arguments))
 
     def shell(self, script: str) -> str:
         return self.site.on(NODE, "sh", "-c", script)
@@ -128,7 +125,7 @@ class VmCampaign:
             nodes.up(self.site.settings, MACHINES)
         inventory.write(self.site.settings, self.site.inventory)
         # On a running cluster, site only fetches the kubeconfig.
-        problem = "" if kubeconfig.exists() else self.play("site", "site")
+        problem = "" if kubeconfig.exists() else self.play("site")
         return problem or ", ".join(f"{name} is not Ready" for name, node in self.nodes().items() if not is_ready(node))
 
     def boot(self) -> str:
@@ -140,7 +137,7 @@ class VmCampaign:
         )
 
     def join(self) -> str:
-        if problem := self.play("add", "add_nodes", "-e", f"nodes={NODE}"):
+        if problem := self.play("add_nodes", "-e", f"nodes={NODE}"):
             return problem
         return differences(self.facts(), {**JOINED, "swap in fstab": ""})
 
@@ -158,12 +155,12 @@ class VmCampaign:
             return bool(node["status"]["nodeInfo"]["bootID"] != before and is_ready(node))
 
         wait_for(f"{NODE} after its reboot", is_back, 2 * vm.BOOT_TIMEOUT, pause=10)
-        return self.play("rebooted", "verify") or differences(self.facts(), {**JOINED, "swap in fstab": SWAP_FILE})
+        return self.play("verify") or differences(self.facts(), {**JOINED, "swap in fstab": SWAP_FILE})
 
     def restart(self) -> str:
         before = self.facts()
         options = f"nodes={NODE} restart_kubelet=true restart_containerd=true"
-        if problem := self.play("restart", "rolling_restart", "-e", options):
+        if problem := self.play("rolling_restart", "-e", options):
             return problem
         after = self.facts()
         problems = [f"{unit} was not restarted" for unit in ("containerd", "kubelet") if after[unit] == before[unit]]
@@ -173,7 +170,7 @@ class VmCampaign:
     def remove(self) -> str:
         if NODE in self.nodes() and not self.leftovers():
             return "the search for leftovers finds nothing on a running node"
-        if problem := self.play("remove", "remove_node", "-e", f"nodes={NODE}"):
+        if problem := self.play("remove_node", "-e", f"nodes={NODE}"):
             return problem
         return "its Node still exists" if NODE in self.nodes() else self.leftovers()
 
