@@ -12,7 +12,6 @@ the default release. With --keep, it can resume at any step:
 from __future__ import annotations
 
 import json
-import os
 import time
 from collections.abc import Callable, Collection, Iterator
 from functools import partial
@@ -22,9 +21,8 @@ from typing import Any
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.releases.versions import release_for
-from bench.probing import ASKED, WARM_UP, probing, report
+from bench.probing import WARM_UP
 from lab import faults, nodes
-from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
 from tests.faults.adoption import adoption_client, adoption_cluster
 from tests.faults.adoption.adoption_cluster import API_MANIFEST, EDITED_FLAG, KUBELET_FLAG, MACHINES, PLANE, WORKER
@@ -33,7 +31,8 @@ from tests.faults.support import numbered_steps
 from tests.faults.support.cases import play
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.steps import Failed, Passed, StepAction, problem_of, refused
+from tests.faults.support.prober import admin_conf, probed
+from tests.faults.support.steps import Passed, StepAction, outcome, problem_of, refused
 from tests.lanes import KUBE_VERSION
 
 MINUTES = 40
@@ -167,20 +166,17 @@ def under_prober(site: Site, endpoint: str, work: Callable[[], str], *, drains: 
 
     drains: the worker is drained, which stops the pod with the local volume.
     """
-    out, kubeconfig = site.cluster.work / "probes" / "adoption", site.work / "probes-adoption.conf"
-    site.save(kubeconfig, site.admin, f"cat {ADMIN_CONF}")
-    words = ("--kubeconfig", str(kubeconfig), "--server", f"https://{endpoint}")
-    with probing(site.cluster, out, RATE, ASKED, words), traffic(site, WORKER) as seen:
-        result = work()
-    api = report(out)
-    gaps = {"the API": api["longest_gap"], SHOP: seen.gap[SHOP], **({} if drains else {LEDGER: seen.gap[LEDGER]})}
-    problems = [result, *api["ledger"]["problems"], f"{seen.lost} uploads are lost" if seen.lost else ""]
-    problems += [f"{name} did not answer for {gap} s" for name, gap in gaps.items() if gap > GAP_SECONDS]
-    problems += [f"{LEDGER} never answered"] if seen.failed[LEDGER] == seen.asked[LEDGER] else []
-    notes = [result.note] if isinstance(result, Passed) else []
-    notes += [f"API gap {api['longest_gap']} s, {api['ledger']['acknowledged']} writes kept", seen.note()]
-    note = "; ".join([*notes, f"load {os.getloadavg()[1]:.0f}"])
-    return Failed("; ".join(filter(None, problems)), note) if any(problems) else Passed(note)
+
+    def with_traffic() -> str:
+        with traffic(site, WORKER) as seen:
+            result = work()
+        gaps = {name: seen.gap[name] for name in ([SHOP] if drains else [SHOP, LEDGER])}
+        problems = [result, f"{seen.lost} uploads are lost" if seen.lost else ""]
+        problems += [f"{name} did not answer for {gap} s" for name, gap in gaps.items() if gap > GAP_SECONDS]
+        problems += [f"{LEDGER} never answered"] if seen.failed[LEDGER] == seen.asked[LEDGER] else []
+        return outcome(problems, "; ".join([*([result.note] if isinstance(result, Passed) else []), seen.note()]))
+
+    return probed(site, with_traffic, RATE, GAP_SECONDS, admin_conf(site), endpoint)
 
 
 def edit_inventory(site: Site, change: Callable[[dict[str, Any]], object]) -> None:

@@ -10,7 +10,6 @@ With --keep, each step can run alone, and a failed step can run again:
 
 from __future__ import annotations
 
-import os
 import time
 from collections.abc import Callable, Collection, Iterator
 from functools import partial
@@ -18,11 +17,9 @@ from ipaddress import IPv4Interface
 
 import yaml
 
-from bench.probing import ASKED, probing, report
 from lab import faults, nodes
 from lab.podman import exec_argv
 from lab.shell import run
-from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
 from tests.faults.adoption import adoption, adoption_ha_cluster
 from tests.faults.adoption.adoption import unchanged
@@ -32,7 +29,8 @@ from tests.faults.operations import operations_drift
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import UNSEEN_SECONDS, play
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.steps import Failed, Passed, StepAction, problem_of
+from tests.faults.support.prober import admin_conf, probed
+from tests.faults.support.steps import StepAction, problem_of
 
 INSTALLED, UPGRADED = "1.36.3", "1.37.3"
 FALSE_CLAIMS = ("there is no audit log", "Secrets are not encrypted at rest")
@@ -139,15 +137,7 @@ def rebuild(site: Site, node: str) -> str:
 
 def keeping_writes(site: Site, endpoint: str, work: Callable[[], str]) -> str:
     """Only the API is probed, because these steps take the workloads' client or its network away."""
-    out, kubeconfig = site.cluster.work / "probes" / "adoption", site.work / "probes-adoption.conf"
-    site.save(kubeconfig, site.admin, f"cat {ADMIN_CONF}")
-    words = ("--kubeconfig", str(kubeconfig), "--server", f"https://{endpoint}")
-    with probing(site.cluster, out, adoption.RATE, ASKED, words):
-        problem = work()
-    api = report(out)
-    note = f"API gap {api['longest_gap']} s, {api['ledger']['acknowledged']} writes kept; load {os.getloadavg()[1]:.0f}"
-    problem = "; ".join(filter(None, [problem, *api["ledger"]["problems"]]))
-    return Failed(problem, note) if problem else Passed(note)
+    return probed(site, work, adoption.RATE, kubeconfig=admin_conf(site), endpoint=endpoint)
 
 
 def steps(site: Site) -> Steps:

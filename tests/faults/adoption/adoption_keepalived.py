@@ -12,7 +12,6 @@ With --keep, each step can run alone. Steps 206 and 207 can be left out together
 from __future__ import annotations
 
 import json
-import os
 import secrets
 import shutil
 import time
@@ -21,7 +20,6 @@ from functools import partial
 
 import yaml
 
-from bench.probing import ASKED, probing, report
 from lab import faults, nodes
 from lab.podman import inside
 from lab.shell import parallel
@@ -33,7 +31,8 @@ from tests.faults.adoption.adoption_ha_cluster import PLANES
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import UNSEEN_SECONDS, play
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.steps import Failed, Passed, problem_of, refused
+from tests.faults.support.prober import admin_conf, probed
+from tests.faults.support.steps import problem_of, refused
 from tests.hand_built_balancer import HAPROXY, KEEPALIVED, PASSWORD, PORT, balancer_files
 
 GAP_SECONDS, RATE = 2.0, 5.0
@@ -176,15 +175,7 @@ def replace(site: Site) -> str:
 
 
 def under_prober(site: Site, work: Callable[[Site], str]) -> str:
-    out, kubeconfig = site.cluster.work / "probes" / "adoption", site.work / "probes-adoption.conf"
-    site.save(kubeconfig, site.admin, f"cat {ADMIN_CONF}")
-    words = ("--kubeconfig", str(kubeconfig), "--server", f"https://{site.settings.vip}:{PORT}")
-    with probing(site.cluster, out, RATE, ASKED, words):
-        problems = [work(site)]
-    api = report(out)
-    problems += [*api["ledger"]["problems"], f"the gap exceeds {GAP_SECONDS:g} s" * (api["longest_gap"] > GAP_SECONDS)]
-    note = f"API gap {api['longest_gap']} s, {api['ledger']['acknowledged']} writes kept; load {os.getloadavg()[1]:.0f}"
-    return Failed("; ".join(filter(None, problems)), note) if any(problems) else Passed(note)
+    return probed(site, partial(work, site), RATE, GAP_SECONDS, admin_conf(site), f"{site.settings.vip}:{PORT}")
 
 
 def steps(site: Site) -> Steps:

@@ -17,7 +17,6 @@ from typing import Any
 
 import yaml
 
-from bench.probing import ASKED, probing, report
 from lab import inventory, nodes
 from tests.e2e.support import Site
 from tests.e2e.upgrading import GENTLY
@@ -28,7 +27,8 @@ from tests.faults.support import numbered_steps
 from tests.faults.support.cases import play
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.steps import Passed, problem_of, refused
+from tests.faults.support.prober import admin_conf, probed
+from tests.faults.support.steps import problem_of, refused
 
 MACHINES, SINGLE = operations.MACHINES, ("lb1", "cp2", "w1")
 CHANGE, RETIRE = "playbooks/change_endpoint.yml", ("-e", "endpoint_retire=true")
@@ -49,18 +49,12 @@ def use(site: Site, endpoint: tuple[int, int], **more: Any) -> None:
 
 def under_prober(site: Site, endpoint: tuple[int, int], work: Callable[[], str]) -> str:
     """No write may be lost at this endpoint, and neither the control plane nor an ordinary pod may restart."""
-    out, kubeconfig = site.cluster.work / "probes" / "endpoint", site.work / "probes-endpoint.conf"
-    site.save(kubeconfig, site.admin, "cat /etc/kubernetes/admin.conf")
-    words = ("--kubeconfig", str(kubeconfig), "--server", "https://{}:{}".format(*address(site, endpoint)))
     before = on_each(site, PROCESSES)
-    with probing(site.cluster, out, RATE, ASKED, words):
-        problem = work()
-    seen = report(out)
-    problems = [problem, *seen["ledger"]["problems"]]
-    problems += ["etcd, an API server or CoreDNS has restarted"] if on_each(site, PROCESSES) != before else []
-    problems += [f"the API's longest gap is {seen['longest_gap']} s"] if seen["longest_gap"] > GAP_SECONDS else []
-    note = f"gap {seen['longest_gap']} s; {seen['ledger']['acknowledged']} writes kept"
-    return "; ".join(filter(None, problems)) or Passed(note)
+
+    def without_restarts() -> str:
+        return work() or ("etcd, an API server or CoreDNS has restarted" if on_each(site, PROCESSES) != before else "")
+
+    return probed(site, without_restarts, RATE, GAP_SECONDS, admin_conf(site), "{}:{}".format(*address(site, endpoint)))
 
 
 def kubelet_uses(site: Site, node: str, server: str) -> str:

@@ -11,7 +11,6 @@ With --keep, it can resume at any step:
 from __future__ import annotations
 
 import json
-import os
 import re
 from collections.abc import Collection, Iterator
 from functools import partial
@@ -19,7 +18,6 @@ from ipaddress import IPv4Interface
 
 import yaml
 
-from bench.probing import ASKED, probing, report
 from lab.podman import inside
 from tests.e2e.support import Site
 from tests.faults.operations import operations_drift
@@ -28,7 +26,8 @@ from tests.faults.operations.operations_reboot import RATE, cordoned, on_each
 from tests.faults.support import numbered_steps
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.steps import Passed, problem_of, refused
+from tests.faults.support.prober import admin_conf, probed
+from tests.faults.support.steps import problem_of, refused
 from tests.lanes import KUBE_VERSION
 
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
@@ -150,25 +149,21 @@ def remove_address(site: Site, node: str, old: IPv4Interface, new: IPv4Interface
 def moved(site: Site, node: str, *options: str, planned: bool = True, killed: Point | None = None) -> str:
     """Move the node under the prober. planned: whether the machine has both addresses during the run."""
     (old, new), before = addresses(site, node), identity(site, node)
-    out, options = site.cluster.work / "probes" / "move", ("-e", f"nodes={node}", *options)
-    kubeconfig = site.work / "probes-move.conf"
-    site.save(kubeconfig, site.admin, "cat /etc/kubernetes/admin.conf")
-    with probing(site.cluster, out, RATE, ASKED, ("--kubeconfig", str(kubeconfig))):
+    options = ("-e", f"nodes={node}", *options)
+
+    def work() -> str:
         set_inventory(site, node, new)
         if planned:
             site.on(node, "ip", "address", "add", str(new), "dev", "eth0")
         else:
             operations_drift.move(site, node, new)
-        if killed:
-            first = kill_at(site, MOVE, killed, *options)
-            if not first.reached:
-                return f"the run ended before it was killed: {first.text[-300:]}"
+        if killed and not (first := kill_at(site, MOVE, killed, *options)).reached:
+            return f"the run ended before it was killed: {first.text[-300:]}"
         if problem := problem_of(site.play(MOVE, *options)):
             return problem
-        problem = (remove_address(site, node, old, new) if planned else "") or aftermath(site, node, old, before)
-    seen = report(out)
-    note = f"gap {seen['longest_gap']} s at load {os.getloadavg()[1]:.0f}; {seen['ledger']['acknowledged']} writes kept"
-    return "; ".join(filter(None, [problem, *seen["ledger"]["problems"]])) or Passed(note)
+        return (remove_address(site, node, old, new) if planned else "") or aftermath(site, node, old, before)
+
+    return probed(site, work, RATE, kubeconfig=admin_conf(site))
 
 
 def no_drift(site: Site) -> str:

@@ -16,7 +16,6 @@ from typing import Any
 
 import yaml
 
-from bench.probing import ASKED, probing, report
 from lab.errors import LabError
 from lab.releases import release
 from lab.shell import wait_for
@@ -24,7 +23,8 @@ from tests.e2e.support import Site
 from tests.faults.operations.operations_reboot import RATE
 from tests.faults.security.rotate_key import ETCDCTL, LONGEST_GAP
 from tests.faults.support.killing import Point, kill_at
-from tests.faults.support.steps import Passed, StepAction, problem_of, refused
+from tests.faults.support.prober import probed
+from tests.faults.support.steps import StepAction, outcome, problem_of, refused
 
 CERTS_D, UNIT = "/etc/containerd/certs.d", "registry-stand-in"
 MIRRORED, REMOVED, OWN = "mirrored.lab.invalid", "removed.lab.invalid", "own.lab.invalid"
@@ -162,16 +162,15 @@ def refuse_site(site: Site) -> str:
 
 
 def enable(site: Site) -> str:
-    out = site.cluster.work / "probes" / "enable-encryption"
-    with probing(site.cluster, out, RATE, ASKED):
+    def work() -> str:
         if not kill_at(site, ENABLE, HALFWAY).reached:
             return f"the run ended before {HALFWAY.name}"
-        problem = problem_of(site.play(ENABLE))
-    api, stored = report(out), stored_secrets(site)
-    problems = [problem, unreadable_secret(site), *api["ledger"]["problems"]]
-    problems += [f"etcd has {dict(stored)}"] if set(stored) != {"encrypted"} else []
-    problems += [f"the API's longest gap is {api['longest_gap']} s"] if api["longest_gap"] > LONGEST_GAP else []
-    return "; ".join(filter(None, problems)) or Passed(f"gap {api['longest_gap']} s")
+        problem, stored = problem_of(site.play(ENABLE)), stored_secrets(site)
+        return outcome(
+            [problem, unreadable_secret(site), "" if set(stored) == {"encrypted"} else f"etcd has {dict(stored)}"]
+        )
+
+    return probed(site, work, RATE, LONGEST_GAP)
 
 
 def replace_control_plane(site: Site) -> str:

@@ -12,7 +12,6 @@ from dataclasses import replace
 from functools import partial
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.power.record import PATH
-from bench.probing import ASKED, probing, report
 from lab import nodes, vm
 from lab.errors import LabError
 from lab.podman import containers, inside
@@ -20,6 +19,7 @@ from lab.shell import parallel, wait_for
 from tests.e2e.support import Site
 from tests.e2e.upgrading import GENTLY
 from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.prober import admin_conf, probed
 from tests.faults.support.steps import Passed, StepAction, problem_of
 
 REBOOT = "playbooks/reboot.yml"
@@ -101,22 +101,16 @@ def killed_and_resumed(site: Site, only: Sequence[str] = ()) -> str:
     prepare(site)
     names = list(only) or machines(site)
     options = (*QUICKLY, "-e", f"nodes={','.join(only)}") if only else QUICKLY
-    out = site.cluster.work / "probes" / "reboot"
-    kubeconfig = site.work / "probes-reboot.conf"
-    site.save(kubeconfig, site.admin, "cat /etc/kubernetes/admin.conf")
-    with probing(site.cluster, out, RATE, ASKED, ("--kubeconfig", str(kubeconfig))):
+
+    def work() -> str:
         point = replace(HALFWAY, nth=1) if only else HALFWAY
         killed = kill_at(site, REBOOT, point, *options)
         if not killed.reached:
             return f"the run ended before it was killed: {killed.text[-300:]}"
         wait_for("the rebooting machine", partial(have_booted, site, point.nth), 2 * vm.BOOT_TIMEOUT, pause=3)
-        run = site.play(REBOOT, *options)
-    seen = report(out)
-    problems = [problem_of(run) or leftovers(site, names), *seen["ledger"]["problems"]]
-    problems += [f"the API's longest gap is {seen['longest_gap']} s"] if seen["longest_gap"] > GAP_SECONDS else []
-    note = f"{len(names)} rebooted; gap {seen['longest_gap']} s; {seen['ledger']['acknowledged']} writes kept"
-    note += f"; {RATE:g} probes a second"
-    return "; ".join(filter(None, problems)) or Passed(note)
+        return problem_of(site.play(REBOOT, *options)) or leftovers(site, names) or Passed(f"{len(names)} rebooted")
+
+    return probed(site, work, RATE, GAP_SECONDS, admin_conf(site))
 
 
 def patch(site: Site) -> str:

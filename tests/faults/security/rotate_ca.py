@@ -22,7 +22,6 @@ from functools import partial
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import same_ca
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.certificates import issue
-from bench.probing import ASKED, probing, report
 from lab import addons, faults, inventory, nodes
 from lab.shell import wait_for
 from tests.e2e.support import Site
@@ -38,7 +37,8 @@ from tests.faults.support import numbered_steps
 from tests.faults.support.cases import play
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.steps import Passed, problem_of, refused
+from tests.faults.support.prober import probed
+from tests.faults.support.steps import outcome, problem_of, refused
 from tests.lanes import KUBE_VERSION
 from tests.monitoring.monitor import Monitor
 
@@ -91,18 +91,17 @@ def no_remains(site: Site) -> str:
 
 def under_prober(site: Site, work: Callable[[], str]) -> str:
     """The prober uses the current admin.conf throughout."""
-    out, credentials = site.cluster.work / "probes" / "rotate-ca", SavedCredentials(site, "prober")
+    credentials = SavedCredentials(site, "prober")
     credentials.save()
-    before = clients.pod_outcomes(site)
-    with probing(site.cluster, out, RATE, ASKED, ("--kubeconfig", str(credentials.kubeconfig))):
-        problem = work()
-    seen, outcomes = report(out), clients.pod_outcomes(site) - before
-    passed = outcomes.pop("200", 0)
-    problems = [problem, *seen["ledger"]["problems"]]
-    problems += [f"the API's longest gap is {seen['longest_gap']} s"] if seen["longest_gap"] > GAP_SECONDS else []
-    problems += [f"the pod saw {dict(outcomes)} and {passed} successes"] if outcomes or not passed else []
-    note = f"gap {seen['longest_gap']} s; {seen['ledger']['acknowledged']} writes kept; {passed} pod connections"
-    return "; ".join(filter(None, problems)) or Passed(note)
+
+    def with_pod() -> str:
+        before, problem = clients.pod_outcomes(site), work()
+        outcomes = clients.pod_outcomes(site) - before
+        passed = outcomes.pop("200", 0)
+        failed = f"the pod saw {dict(outcomes)} and {passed} successes" if outcomes or not passed else ""
+        return outcome([problem, failed], f"{passed} pod connections")
+
+    return probed(site, with_pod, RATE, GAP_SECONDS, credentials.kubeconfig)
 
 
 def install(site: Site, version: str = KUBE_VERSION) -> str:

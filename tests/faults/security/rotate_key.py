@@ -14,14 +14,15 @@ import time
 from collections import Counter
 from functools import partial
 
-from bench.probing import ASKED, RATE, probing, report
+from bench.probing import RATE
 from lab.errors import LabError
 from lab.podman import exec_argv
 from lab.shell import output
 from tests.e2e.support import Site
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import Steps
-from tests.faults.support.steps import outcome, problem_of
+from tests.faults.support.prober import probed
+from tests.faults.support.steps import problem_of
 
 PLANES = ("cp1", "cp2", "cp3")
 ROTATE = "playbooks/rotate_encryption_key.yml"
@@ -112,15 +113,9 @@ class RotationCampaign:
 
     def watched(self) -> str:
         """Rotate the key while the prober runs."""
-        out = self.site.cluster.work / "probes" / "rotate-key"
-        with probing(self.site.cluster, out, RATE, ASKED):
-            problem = problem_of(self.site.play(ROTATE)) or self.ends_with("key2")
-        api = report(out)
-        problems = [problem, *(f"the ledger: {problem}" for problem in api["ledger"]["problems"])]
-        if api["longest_gap"] > LONGEST_GAP:
-            problems.append(f"the API's longest gap is {api['longest_gap']} s")
-        note = f"gap {api['longest_gap']} s; {api['ledger']['acknowledged']} writes acknowledged"
-        return outcome(problems, note, is_recoverable=not problem)
+        return probed(
+            self.site, lambda: problem_of(self.site.play(ROTATE)) or self.ends_with("key2"), RATE, LONGEST_GAP
+        )
 
     def kill(self, point: Point) -> str:
         """Kill the rotation at this point. The API servers that run afterwards must read all Secrets."""

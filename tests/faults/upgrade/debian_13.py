@@ -17,7 +17,7 @@ from pathlib import Path
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.os_release import debian_upgrade
-from bench.probing import ASKED, RATE, probing, report
+from bench.probing import RATE
 from lab import debian_mirror, faults
 from lab.podman import inside
 from lab.shell import wait_for
@@ -26,7 +26,8 @@ from tests.e2e.upgrading import GENTLY
 from tests.faults.operations.operations_reboot import BOOTS, cordoned, leftovers, on_each, prepare
 from tests.faults.support import numbered_steps
 from tests.faults.support.numbered_steps import NumberedStep
-from tests.faults.support.steps import Failed, Passed, problem_of
+from tests.faults.support.prober import probed
+from tests.faults.support.steps import problem_of
 
 CONTROL_PLANES, WORKER = ("cp1", "cp2", "cp3"), "w1"
 MACHINES = (*CONTROL_PLANES, WORKER)
@@ -94,16 +95,9 @@ def stopped_at(site: Site, run: Run, name: str) -> str:
     return "" if cordoned(site) == [name] else f"cordoned after the failure on {name}: {cordoned(site)}"
 
 
-def probed(site: Site, work: Callable[[Site], str]) -> str:
+def under_prober(site: Site, work: Callable[[Site], str]) -> str:
     prepare(site)
-    out = site.cluster.work / "probes" / work.__name__
-    with probing(site.cluster, out, RATE, ASKED):
-        problem = work(site)
-    seen = report(out)
-    problems = [problem, *seen["ledger"]["problems"]]
-    problems += [f"the API's longest gap is {seen['longest_gap']} s"] if seen["longest_gap"] > GAP_SECONDS else []
-    note = f"gap {seen['longest_gap']} s; {seen['ledger']['acknowledged']} writes kept; {RATE:g} probes a second"
-    return Failed("; ".join(filter(None, problems)), note) if any(problems) else Passed(note)
+    return probed(site, partial(work, site), RATE, GAP_SECONDS)
 
 
 def maintain(site: Site) -> str:
@@ -165,9 +159,9 @@ def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
     site.minutes = MINUTES
     steps: numbered_steps.Steps = [
         ("`site` installs the cluster on Debian 12", partial(install, site)),
-        ("`maintain` restarts services, fails on a control plane and resumes", partial(probed, site, maintain)),
-        ("`reboot` upgrades to Debian 13, fails on the worker and resumes", partial(probed, site, upgrade)),
-        ("`site` then changes only the interval of keepalived's check", partial(probed, site, converged)),
+        ("`maintain` restarts services, fails on a control plane and resumes", partial(under_prober, site, maintain)),
+        ("`reboot` upgrades to Debian 13, fails on the worker and resumes", partial(under_prober, site, upgrade)),
+        ("`site` then changes only the interval of keepalived's check", partial(under_prober, site, converged)),
         ("the machine with the VIP loses power, and another one responds", partial(take_over, site)),
         ("`verify` passes once it is back", lambda: problem_of(play(site, "verify"))),
     ]

@@ -20,7 +20,6 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import partial
 from typing import Any
 
-from bench.probing import ASKED, probing, report
 from lab import faults, sshkey, vmimage
 from lab.podman import containers
 from lab.releases import release
@@ -41,7 +40,8 @@ from tests.faults.support.cut_points import (
     Awaited,
 )
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.steps import Failed, Passed, problem_of
+from tests.faults.support.prober import probed
+from tests.faults.support.steps import Passed, problem_of
 from tests.faults.vms import vm
 from tests.faults.vms.vm_cluster import BOOT_ID, KUBELET_DATA, PATIENT, VmCluster
 from tests.lanes import KUBE_VERSION
@@ -235,14 +235,7 @@ class OwnKernel:
         return "; ".join(f"{name} still has {' '.join(text.split())}" for name, text in left.items() if text)
 
     def under_prober(self, playbook: str, *options: str) -> str:
-        out = self.site.cluster.work / "probes" / playbook
-        with probing(self.site.cluster, out, RATE, ASKED):
-            problem = self.play(playbook, *options)
-        seen = report(out)
-        problems = [problem, *seen["ledger"]["problems"]]
-        problems += [f"the API's longest gap is {seen['longest_gap']} s"] if seen["longest_gap"] > GAP_SECONDS else []
-        note = f"gap {seen['longest_gap']} s; {seen['ledger']['acknowledged']} writes kept; {RATE:g} probes a second"
-        return Failed("; ".join(filter(None, problems)), note) if any(problems) else Passed(note)
+        return probed(self.site, partial(self.play, playbook, *options), RATE, GAP_SECONDS)
 
     def upgrade_ha(self) -> str:
         self.cluster.state.version = KUBE_VERSION
