@@ -47,7 +47,7 @@ OLD_BUNDLE = f"kube_flannel_version={FLANNEL}"
 RELOAD_SECONDS = 70
 THE_END = Point("the end", r"(?!)")
 UPGRADING = Point("kubeadm upgrades the second node", r"TASK .*upgrade \| Run kubeadm upgrade node", 8, nth=2)
-SIGNING = Point("the second node signs with the new key", r"TASK \[Control planes \| Replace the files", 6, nth=5)
+SIGNING = Point("the second node signs with the new key", r"TASK \[Control plane[^|]*\| Replace the files", 6, nth=5)
 SETUP = (
     "Three control plane nodes and a worker, behind a load balancer or, from step 101, with local proxies. The "
     "inventory has no `kube_version`, and the cluster is older than the default. After each run, every kubelet and API "
