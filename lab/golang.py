@@ -28,7 +28,7 @@ BUILD_FLAGS = ("-mod=readonly", "-buildvcs=false", "-trimpath")
 # this flag is not part of any cache key. All builds must use the same compiler flags to share Go's build cache.
 COMPILER_FLAGS = ("-gcflags=all=-dwarf=false",)
 ALIGN_ROUNDS = 12
-CLIENT_GO = "k8s.io/client-go/kubernetes"
+CLIENT_GO = "k8s.io/client-go"
 PROGRESS_SECONDS = 30.0
 REQUIREMENT = re.compile(r"^\t(\S+) (v\S+)(?: // indirect)?$", re.MULTILINE)
 EXCLUSIONS = re.compile(r"^exclude \(.*?^\)", re.MULTILINE | re.DOTALL)
@@ -160,7 +160,8 @@ def align(cache: Path, module: Path, reference: Path, keep: Collection[str] = ()
     pins = [f"-require={name}@{version}" for name, version in shared.items()]
     exclusions: list[str] = []
     # An older version than a dependency asks for may not compile, so only client-go, the largest part, is worth that.
-    needed = _go(cache, reference, ["list", "-deps", "-f", "{{with .Module}}{{.Path}}{{end}}", CLIENT_GO]).split()
+    listing = ["list", "-deps", "-f", "{{with .Module}}{{.Path}}{{end}}", f"{CLIENT_GO}/kubernetes"]
+    needed = _go(cache, reference, listing).split() if CLIENT_GO in shared else []
     for _round in range(ALIGN_ROUNDS):
         _go(cache, module, ["mod", "edit", *pins, *exclusions])
         _go(cache, module, ["mod", "tidy"])

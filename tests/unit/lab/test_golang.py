@@ -39,6 +39,30 @@ def test_the_default_release_compiles_client_go_once(name: str) -> None:
         assert own[module] == reference[module], "Run: python3 -m lab align"
 
 
+@pytest.mark.parametrize(("keep", "is_excluded"), [((), True), ((golang.CLIENT_GO,), False)])
+def test_newer_versions_are_excluded_only_to_share_client_go(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, keep: tuple[str, ...], is_excluded: bool
+) -> None:
+    own, reference, calls = tmp_path / "own", tmp_path / "reference", []
+
+    def write(module: Path, net: str) -> None:
+        module.mkdir(exist_ok=True)
+        (module / "go.mod").write_text(f"require (\n\t{golang.CLIENT_GO} v0.37.0\n\tx/net {net}\n)\n")
+
+    def go(_cache: Path, _module: Path, words: list[str]) -> str:
+        calls.extend(words)
+        write(own, "v1.0.0" if "-exclude=x/net@v1.1.0" in calls else "v1.1.0")
+        return f"{golang.CLIENT_GO} x/net"
+
+    write(own, "v1.1.0")
+    write(reference, "v1.0.0")
+    monkeypatch.setattr(golang, "_go", go)
+    golang.align(tmp_path, own, reference, keep)
+    assert golang.requirements(own)["x/net"] == ("v1.0.0" if is_excluded else "v1.1.0")
+    # containerd's go.sum lacks most of client-go's dependencies, so listing them there fails.
+    assert ("list" in calls) == is_excluded
+
+
 def test_a_build_reports_its_progress_and_its_error(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -48,8 +48,8 @@ def test_the_release_of_a_first_lab_compiles_each_library_once() -> None:
     different = {name for name in own.keys() & reference.keys() if own[name] != reference[name]}
     # Go selects the versions that flannel requires, even if only its tests import the library. flannel's own
     # module lists each of them, as a requirement or as an exclusion.
-    flannel = (module.parent / f"flannel-{wanted.flannel}" / "go.mod").read_text()
-    different = {name for name in different if f"{name} {own[name]}" not in flannel}
+    flannel = golang.REQUIREMENT.findall((module.parent / f"flannel-{wanted.flannel}" / "go.mod").read_text())
+    different = {name for name in different if (name, own[name]) not in flannel}
     different -= {name for name in different if name.endswith(("/go-grpc-middleware/v2", "/otelgrpc"))}
     assert different <= set(NOT_ALIGNED), f"Run: python3 -m lab align --kube-version {wanted.kubernetes}"
     assert f"=> go.etcd.io/etcd/server/v3 v{wanted.etcd}\n" in (module / "go.mod").read_text()
