@@ -280,14 +280,16 @@ class Step(ReportStep):
     SPEC = SPEC
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
-        checked = [name for name in task_vars["ansible_play_hosts_all"] if name not in options["due"]]
-        results, errors = collect_nodes(checked, task_vars["hostvars"], options["node_register"])
+        # Ansible collects a host's variables again for every access.
+        variables = {name: untemplated(task_vars["hostvars"], name) for name in task_vars["ansible_play_hosts_all"]}
+        checked = [name for name in variables if name not in options["due"]]
+        results, errors = collect_nodes(checked, variables, options["node_register"])
         nodes = tuple(dict.fromkeys((*options["control_planes"], *options["workers"])))
         machines = tuple(options["etcd_machines"])
         options["backends"] = registered(options["balancers"], task_vars["hostvars"], options["balancer_register"])
         backup_hosts = dict.fromkeys((*options["etcd_members"], *options["control_planes"]))
         options["backups"] = registered(backup_hosts, task_vars["hostvars"], options["backup_register"])
-        clocks = collect_clocks(task_vars["ansible_play_hosts_all"], task_vars["hostvars"], options["node_register"])
+        clocks = collect_clocks(list(variables), variables, options["node_register"])
         guarded = wants_eviction_guard(options["control_planes"], task_vars["hostvars"])
         hosts = HostResults(results, nodes, tuple(options["balancers"]), errors, machines, clocks, guarded)
         rows, notes = check_cluster(options, with_local_proxies(hosts, options["layout"], options["read_hosts"]))
@@ -296,7 +298,7 @@ class Step(ReportStep):
             run = ClosingRun(_playbook(task_vars), list(results), options["joined"])
             rows = excuse_unfinished(rows, run, find_unfinished(results))
         rows += check_unfinished(results, task_vars)
-        rows += judge_certificates(options, task_vars["ansible_play_hosts_all"], task_vars["hostvars"])
+        rows += judge_certificates(options, list(variables), variables)
         if options["diagnosis"] != causes.FULL:
             rows = excuse_unmanaged(rows, _playbook(task_vars), has_balancers=bool(options["balancers"]))
         rows = causes.causes_first(rows)
