@@ -31,7 +31,7 @@ from lab import settings as lab_settings
 from lab.podman import exec_argv
 from lab.settings import CHECKOUT, Settings
 from lab.shell import output
-from tests.e2e.observer import ADMIN_CONF, Observer, connect
+from tests.e2e.observer import ADMIN_CONF, Manifest, Observer, connect
 from tests.lanes import KUBE_VERSION, TEST_LAB
 
 PLAYBOOK = Path(sys.executable).parent / "ansible-playbook"
@@ -171,24 +171,31 @@ class Site:
         (directory / "hosts.yml").write_text(yaml.safe_dump(content, sort_keys=False), encoding="utf-8")
         return directory
 
+    def command(self, playbook: str, *arguments: str, inventory: Path | None = None) -> list[str]:
+        """The command line of a run. playbook: a path, or a name with or without the collection's."""
+        argv = [str(PLAYBOOK), playbook if "." in playbook else f"playbooks/{playbook}.yml"]
+        argv += ["-i", str(inventory or self.inventory)]
+        argv += ["-e", f"kube_version={self.version}"] if self.version and self.passes_version else []
+        argv += ["-e", json.dumps(self.variables)] if self.variables else []
+        return [*argv, *arguments]
+
+    def environment(self, sockets: str | Path, callback: str = "default") -> dict[str, str]:
+        """The environment of a run. Only the default stdout callback prints every task name and result."""
+        return {
+            **os.environ,
+            "ANSIBLE_STDOUT_CALLBACK": callback,
+            "ANSIBLE_SSH_CONTROL_PATH_DIR": str(sockets),
+            "ANSIBLE_NOCOLOR": "1",
+            "PYTHONUNBUFFERED": "1",
+            "PATH": os.pathsep.join(filter(None, (self.programs, os.environ["PATH"]))),
+        }
+
     def play(self, playbook: str, *arguments: str, inventory: Path | None = None, callback: str = "default") -> Run:
-        """Run a playbook and wait for it. Only the default stdout callback prints every task name and result."""
+        """Run a playbook and wait for it."""
         with tempfile.TemporaryDirectory(dir=self.work) as folder:
             budget, verify = Path(folder, "budget.json"), Path(folder, "verify.json")
-            env = {
-                **os.environ,
-                # Most tests and all campaigns read the TASK and fatal lines of Ansible's default callback.
-                "ANSIBLE_STDOUT_CALLBACK": callback,
-                **counting_environment(budget),
-                "ANSIBLE_SSH_CONTROL_PATH_DIR": folder,
-                "ANSIBLE_NOCOLOR": "1",
-            }
-            if self.programs:
-                env["PATH"] = f"{self.programs}:{env['PATH']}"
-            argv = [str(PLAYBOOK), playbook, "-i", str(inventory or self.inventory)]
-            argv += ["-e", f"kube_version={self.version}"] if self.version and self.passes_version else []
-            argv += ["-e", json.dumps(self.variables)] if self.variables else []
-            argv += arguments
+            argv = self.command(playbook, *arguments, inventory=inventory)
+            env = self.environment(folder, callback) | counting_environment(budget)
             # The old name reaches only verify, so a test can still pass output_file to diff.
             ended = run_in_time([*argv, "-e", f"verify_output_file={verify}"], env, 60 * self.minutes)
             save_run(argv, ended.stdout)
@@ -222,6 +229,15 @@ class Site:
     def kubectl_from(self, node: str, *words: str) -> str:
         """Run kubectl on this control plane. It connects through the VIP."""
         return self.on(node, "kubectl", "--kubeconfig", ADMIN_CONF, *words)
+
+    def get(self, *words: str) -> Any:
+        """The parsed output of `kubectl get`."""
+        return json.loads(self.kubectl("get", *words, "-o", "json"))
+
+    def apply(self, *objects: Manifest) -> None:
+        """Run `kubectl apply` on the admin node. The objects are on a command line, so they must not be secret."""
+        text = json.dumps({"apiVersion": "v1", "kind": "List", "items": objects})
+        self.on(self.admin, "sh", "-c", f'printf %s "$0" | kubectl --kubeconfig {ADMIN_CONF} apply -f -', text)
 
 
 def _read(path: Path) -> dict[str, Any]:

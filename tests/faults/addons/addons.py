@@ -39,6 +39,7 @@ from tests.faults.support import numbered_steps
 from tests.faults.support.cases import newest_backup, save_text
 from tests.faults.support.killing import kill_when
 from tests.faults.support.numbered_steps import NumberedStep, Steps, running_version
+from tests.faults.support.objects import Object, api_object
 from tests.faults.support.steps import Passed, StepAction, problem_of, refused
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
@@ -132,11 +133,6 @@ class AddonCampaign:
         site = self.site
         addons.prepare(site.settings, names, list(versions), site.inventory, settings or {}, network=self.network)
 
-    def apply(self, *objects: apps.Object) -> None:
-        script = 'printf %s "$1" | kubectl --kubeconfig /etc/kubernetes/admin.conf apply -f -'
-        text = json.dumps({"apiVersion": "v1", "kind": "List", "items": objects})
-        self.site.on(self.site.admin, "sh", "-c", script, "apply", text)
-
     def field(self, namespace: str, name: str, path: str) -> str:
         """A field of an object, or "" if the object or the field is missing."""
         return self.site.kubectl("-n", namespace, "get", name, "--ignore-not-found", "-o", f"jsonpath={{{path}}}")
@@ -166,7 +162,7 @@ class AddonCampaign:
 
     def deploy(self) -> None:
         """Create the application and upload the content, unless that has been done."""
-        self.apply(*apps.file_store(self.image, f"{STORE}.{addons.DOMAIN}"))
+        self.site.apply(*apps.file_store(self.image, f"{STORE}.{addons.DOMAIN}"))
         self.site.kubectl("-n", STORE, "rollout", "status", f"deployment/{STORE}", f"--timeout={SECONDS:.0f}s")
         if not self.uploads() and self.request(STORE, "/upload", upload=CONTENT) is None:
             raise LabError("The upload failed.")
@@ -204,13 +200,12 @@ class AddonCampaign:
         return "" if states == dict.fromkeys(names, "applied") else f"the add-on records: {states}"
 
     def records(self) -> dict[str, str]:
-        selector = ("-l", "quorum.kubeadm/addon-record", "-o", "json")
-        items = json.loads(self.site.kubectl("-n", "kube-system", "get", "configmaps", *selector))["items"]
+        items = self.site.get("-n", "kube-system", "configmaps", "-l", "quorum.kubeadm/addon-record")["items"]
         return {one["name"]: one["state"] for one in (json.loads(item["data"]["record.json"]) for item in items)}
 
     def load_balancer(self) -> str:
         self.deploy()
-        self.apply(apps.load_balancer(STORE))
+        self.site.apply(apps.load_balancer(STORE))
         address = partial(self.field, STORE, "service/direct", ".status.loadBalancer.ingress[0].ip")
         self.wait("The Service's address", address)
         assigned, pod = address(), self.store_pod().encode()
@@ -248,7 +243,7 @@ class AddonCampaign:
 
     def routes(self) -> str:
         self.deploy()
-        self.apply(apps.route(STORE, f"route.{addons.DOMAIN}"))
+        self.site.apply(apps.route(STORE, f"route.{addons.DOMAIN}"))
         pod = self.store_pod().encode()
 
         def answers(name: str, tls: bool) -> bool:
@@ -286,11 +281,11 @@ class AddonCampaign:
         version = partial(apps.rollout, CANARY, self.image, f"{CANARY}.{addons.DOMAIN}")
         status = partial(self.field, CANARY, f"rollout/{CANARY}")
         self.delete_namespace(CANARY)
-        self.apply(*version(broken=False))
+        self.site.apply(*version(broken=False))
         self.wait("The first version", lambda: status(".status.phase") == "Healthy")
         self.wait("Its Ingress", lambda: self.request(CANARY, "/hostname"))
         old = {name.encode() for name in self.field(CANARY, "pods", ".items[*].metadata.name").split()}
-        self.apply(*version(broken=True))
+        self.site.apply(*version(broken=True))
         answers: list[bytes | None] = []
 
         def aborted() -> bool:
@@ -321,7 +316,7 @@ class AddonCampaign:
         if self.field(STORE, f"namespace/{STORE}", ".metadata.name"):
             return "the namespace exists before the restore"
         name = f"{backup}-{int(time.time())}"
-        self.apply(apps.api_object("velero.io/v1", "Restore", name, "velero", spec={"backupName": backup}))
+        self.site.apply(api_object("velero.io/v1", "Restore", name, "velero", spec={"backupName": backup}))
         if problem := self.finished("restore", name):
             return problem
         # The nodes have only the test image of their own Kubernetes version, and the backup may be older.
@@ -331,7 +326,7 @@ class AddonCampaign:
     def back_up(self, bucket: str) -> str:
         self.deploy()
         name, spec = f"{BACKUP}-{int(time.time())}", {"includedNamespaces": [STORE]}
-        self.apply(apps.api_object("velero.io/v1", "Backup", name, "velero", spec=spec))
+        self.site.apply(api_object("velero.io/v1", "Backup", name, "velero", spec=spec))
         if problem := self.finished("backup", name):
             return problem
         return "" if name in s3.entries(self.site.settings, bucket, "backups") else "it is not in the bucket"
@@ -349,7 +344,7 @@ class AddonCampaign:
         self.site.on(node, "test", "-n", path, "-a", "!", "-e", path)
         return self.restore(self.backups()[-1])
 
-    def with_chart(self, version: str, objects: list[apps.Object]) -> tuple[str, str]:
+    def with_chart(self, version: str, objects: list[Object]) -> tuple[str, str]:
         """Pack a chart. Returns the arguments that add it to the inventory's add-ons."""
         archive = self.site.work / f"{CHART}-{version}.tgz"
         cilium.pack(apps.write_chart(self.site.work / version / CHART, version, objects), CHART, archive)
@@ -361,11 +356,9 @@ class AddonCampaign:
 
     def pruned(self) -> str:
         data = {"text": "{{ .Values.greeting }} from {{ .Chart.Version }}"}
-        kept, old, new = (apps.api_object("v1", "ConfigMap", name, data=data) for name in ("kept", "old", "new"))
+        kept, old, new = (api_object("v1", "ConfigMap", name, data=data) for name in ("kept", "old", "new"))
         claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
-        first = self.with_chart(
-            "1.0.0", [kept, old, apps.api_object("v1", "PersistentVolumeClaim", "data", spec=claim)]
-        )
+        first = self.with_chart("1.0.0", [kept, old, api_object("v1", "PersistentVolumeClaim", "data", spec=claim)])
         second = self.with_chart("2.0.0", [kept, new])
 
         def found() -> list[str]:

@@ -16,18 +16,13 @@ from typing import Any
 import yaml
 
 from lab.settings import CHECKOUT
+from tests.faults.support.objects import Object, api_object
 
-Object = dict[str, Any]
 EXAMPLE = CHECKOUT / "docs" / "examples" / "file-store.yml"
 EXAMPLE_HOST = "store.apps.example.com"
 DATA = "/uploads"
 BOUNDARY = "quorum-kubeadm-upload"
 HTTP_SECONDS = 30.0
-
-
-def api_object(api_version: str, kind: str, name: str, namespace: str = "", **fields: Any) -> Object:
-    metadata = {"name": name, **({"namespace": namespace} if namespace else {})}
-    return {"apiVersion": api_version, "kind": kind, "metadata": metadata, **fields}
 
 
 def _pods(name: str, containers: list[Object], **spec: Any) -> Object:

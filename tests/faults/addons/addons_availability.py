@@ -14,7 +14,6 @@ from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import agnhost
@@ -30,6 +29,7 @@ from lab.releases import release
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
 from tests.faults.monitoring.drills import ALLOWED, FEW_REQUESTS, play_drill
+from tests.faults.support.objects import Object, pod_controller
 from tests.faults.support.steps import Passed, StepAction, problem_of
 from tests.faults.support.web_traffic import WebTraffic
 from tests.lanes import KUBE_VERSION
@@ -42,7 +42,6 @@ READY_SECONDS = 300.0
 # How long the backup keeps running once the upgrade has reached its first node.
 HOLD_SECONDS = 30.0
 WORKERS, WORKER_CPUS = ("w1", "w2"), 0.4
-Object = dict[str, Any]
 
 
 def manifest(api_version: str, kind: str, name: str, spec: Object, namespace: str = NAMESPACE) -> Object:
@@ -60,11 +59,10 @@ def application(image: str) -> list[Object]:
         **agnhost.pod_spec({**agnhost.container(NAME, image), "readinessProbe": probe, "lifecycle": lifecycle}),
         "affinity": {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [apart]}},
     }
-    template = {"metadata": {"labels": labels}, "spec": pod}
     path = {"path": PATH, "pathType": "Exact", "backend": {"service": {"name": NAME, "port": {"number": 80}}}}
     return [
         {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}},
-        manifest("apps/v1", "Deployment", NAME, {"replicas": 2, "selector": selector, "template": template}),
+        pod_controller("Deployment", NAME, pod, NAMESPACE, replicas=2),
         manifest("policy/v1", "PodDisruptionBudget", NAME, {"minAvailable": 1, "selector": selector}),
         manifest("v1", "Service", NAME, {"selector": labels, "ports": [{"port": 80, "targetPort": agnhost.PORT}]}),
         manifest("networking.k8s.io/v1", "Ingress", NAME, {"rules": [{"host": HOST, "http": {"paths": [path]}}]}),
@@ -107,7 +105,7 @@ def polling(sample: Callable[[], None], pause: float) -> AbstractContextManager[
 
 def play(site: Site, playbook: str, *arguments: str) -> Run:
     # The only API server goes down meanwhile, which the application must not notice either.
-    return site.play(f"playbooks/{playbook}.yml", "-e", "allow_downtime=true", *arguments)
+    return site.play(playbook, "-e", "allow_downtime=true", *arguments)
 
 
 def left_out(api: KubeApi) -> list[str]:
@@ -182,19 +180,15 @@ class HeldBackup:
         self.released = False
         self.drained_early: list[str] = []
         # It has a controller, because the upgrade would refuse to drain a node with a bare pod.
-        labels = {"app": "held"}
         pod = {**agnhost.pod_spec(agnhost.container("held", image)), "terminationGracePeriodSeconds": 1}
-        template = {"metadata": {"labels": labels}, "spec": pod}
-        api.apply(
-            manifest("apps/v1", "Deployment", "held", {"selector": {"matchLabels": labels}, "template": template})
-        )
+        api.apply(pod_controller("Deployment", "held", pod, NAMESPACE))
         self._path = f"/apis/apps/v1/namespaces/{NAMESPACE}/deployments/held"
         wait_for("the hook's pod", lambda: bool(api.get(self._path)["status"].get("readyReplicas")), READY_SECONDS)
         hook = {"exec": {"command": ["/agnhost", "pause"], "timeout": "30m", "onError": "Continue"}}
         spec = {
             "includedNamespaces": [NAMESPACE],
             "includedResources": ["pods"],
-            "labelSelector": {"matchLabels": labels},
+            "labelSelector": {"matchLabels": {"app": "held"}},
             "defaultVolumesToFsBackup": False,
             "hooks": {"resources": [{"name": "hold", "pre": [hook]}]},
             "ttl": "1h",

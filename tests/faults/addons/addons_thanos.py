@@ -33,7 +33,7 @@ from lab.shell import output, parallel
 from tests.e2e.support import Site
 from tests.faults.addons.addons_availability import connect, manifest
 from tests.faults.monitoring.alert_faults import WITH_ADDONS
-from tests.faults.support.steps import Passed, StepAction
+from tests.faults.support.steps import Passed, StepAction, eventually
 from tests.monitoring.monitor import FIRING, RATE, RULES, SHORTEST_RATE, Monitor, unfilled
 from tests.promtool import promtool
 
@@ -42,7 +42,7 @@ INVENTORY_FILE = "thanos.json"
 PROMETHEUS, STORE = "quorum-kubeadm-prometheus.service", "quorum-kubeadm-thanos-store.service"
 DATA = "/var/lib/quorum-kubeadm-prometheus"
 QUERY_PORT = HTTP_PORTS["query"]
-WAIT_SECONDS, POLL_SECONDS = 360.0, 3.0
+settle = partial(eventually, seconds=360)
 # The `for` duration of the alerts under test.
 PENDING = "15s"
 # When Thanos switches to the other replica, it skips two scrapes. A window of four scrapes is therefore never empty.
@@ -51,21 +51,6 @@ BACKFILLED, SAMPLES = "lab_backfilled", 10
 ADDON, SCHEDULE = "argo-rollouts", "failing"
 # Alert names, each with the labels that identify what is broken.
 Expected = Mapping[str, Mapping[str, str]]
-
-
-def settle(problem: Callable[[], str]) -> None:
-    """Wait until there is no problem. A service that does not respond yet is one. Raises the last problem."""
-    deadline = time.monotonic() + WAIT_SECONDS
-    while True:
-        try:
-            found = problem()
-        except LabError as exc:
-            found = str(exc)
-        if not found:
-            return
-        if time.monotonic() > deadline:
-            raise LabError(f"After {WAIT_SECONDS:.0f} s: {found}")
-        time.sleep(POLL_SECONDS)
 
 
 def ask_thanos(monitor: Monitor, path: str, **parameters: str) -> Any:

@@ -16,6 +16,7 @@ from lab.shell import say, wait_for
 from tests.e2e.support import Run, Site
 from tests.faults.support import numbered_steps
 from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.objects import Object, autoscaled
 from tests.faults.support.steps import (
     problem_of,
     refused,
@@ -37,25 +38,12 @@ SETUP = (
 )
 
 
-def workload(arguments: list[str]) -> dict[str, Any]:
+def workload(arguments: list[str]) -> list[Object]:
     """A Deployment whose per-pod load does not depend on the replica count, and its autoscaler."""
-    labels, image = {"app": NAME}, release(KUBE_VERSION).test_image
+    image = release(KUBE_VERSION).test_image
     container = {"name": NAME, "image": image, "args": arguments, "resources": {"requests": {"cpu": "10m"}}}
-    pods = {"metadata": {"labels": labels}, "spec": {"terminationGracePeriodSeconds": 1, "containers": [container]}}
-    deployment = {
-        "apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": NAME},
-        "spec": {"selector": {"matchLabels": labels}, "template": pods},
-    }  # fmt: skip
     cpu = {"type": "Resource", "resource": {"name": "cpu", "target": {"type": "AverageValue", "averageValue": "2m"}}}
-    scaler = {
-        "apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": {"name": NAME},
-        "spec": {
-            "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": NAME},
-            "minReplicas": 1, "maxReplicas": MOST, "metrics": [cpu],
-            "behavior": {"scaleDown": {"stabilizationWindowSeconds": 0}},
-        },
-    }  # fmt: skip
-    return {"apiVersion": "v1", "kind": "List", "items": [deployment, scaler]}
+    return autoscaled(NAME, container, cpu, MOST)
 
 
 class MetricsServerCampaign:
@@ -104,10 +92,6 @@ class MetricsServerCampaign:
         missing = [name for name in NODES if not known.get(name, ["<unknown>"])[0].endswith("m")]
         return f"no figures for {', '.join(missing)}" if missing else ""
 
-    def apply(self, arguments: list[str]) -> None:
-        script = 'printf %s "$1" | kubectl --kubeconfig /etc/kubernetes/admin.conf apply -f -'
-        self.site.on(self.site.admin, "sh", "-c", script, "x", json.dumps(workload(arguments)))
-
     def scales_to(self, replicas: int) -> str:
         def scaled() -> bool:
             path = "jsonpath={.spec.replicas}"
@@ -118,11 +102,11 @@ class MetricsServerCampaign:
         return ""
 
     def grows(self) -> str:
-        self.apply(BUSY)
+        self.site.apply(*workload(BUSY))
         return self.scales_to(MOST)
 
     def shrinks(self) -> str:
-        self.apply(IDLE)
+        self.site.apply(*workload(IDLE))
         return self.scales_to(1)
 
     def drained(self) -> str:

@@ -16,7 +16,6 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
-from typing import Any
 from urllib.parse import parse_qsl
 
 import yaml
@@ -39,12 +38,12 @@ from lab.cache import file_sha256
 from tests.e2e.support import Site
 from tests.faults.support import numbered_steps
 from tests.faults.support.numbered_steps import NumberedStep
+from tests.faults.support.objects import Object
 from tests.faults.support.steps import outcome
 from tests.integration.addon_cluster import World
 from tests.integration.servers import client_context, start_cluster, start_etcd
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
-Object = dict[str, Any]
 INPUTS: dict[str, Object] = yaml.safe_load(Path(__file__).with_suffix(".yml").read_text(encoding="utf-8"))
 FLAGS = {
     "allow-privileged": "true",

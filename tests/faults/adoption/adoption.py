@@ -28,8 +28,7 @@ from tests.faults.adoption import adoption_client, adoption_cluster
 from tests.faults.adoption.adoption_cluster import API_MANIFEST, EDITED_FLAG, KUBELET_FLAG, MACHINES, PLANE, WORKER
 from tests.faults.adoption.adoption_workload import LEDGER, SHOP, traffic
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import play
-from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.killing import Point, interrupt
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.prober import admin_conf, probed
 from tests.faults.support.steps import Passed, StepAction, outcome, problem_of, refused
@@ -103,7 +102,7 @@ def build(site: Site) -> str:
 
 def refuses(site: Site) -> str:
     """The lab's inventory has a VIP, which this cluster does not use. The later steps get a plain list of hosts."""
-    problem = refused(play(site, "adopt"), "the inventory's kube_vip does not describe the cluster")
+    problem = refused(site.play("adopt"), "the inventory's kube_vip does not describe the cluster")
     hosts = yaml.safe_load((site.inventory / "hosts.yml").read_text(encoding="utf-8"))
     del hosts["all"]["vars"]["kube_vip"]
     hosts["all"]["vars"] |= {"kube_kubeconfig": str(site.cluster.kubeconfig), "kube_timeout_factor": 3}
@@ -126,13 +125,13 @@ def forget_stopped_containers(site: Site) -> None:
 
 def verified(site: Site, playbook: str, *arguments: str) -> str:
     """In a repeated step, the playbook may have nothing left to do, and then runs no verify."""
-    run = play(site, playbook, *arguments)
-    return problem_of(run if run.status or run.verify else play(site, "verify"))
+    run = site.play(playbook, *arguments)
+    return problem_of(run if run.status or run.verify else site.play("verify"))
 
 
 def check(site: Site) -> str:
     record_baseline(site)
-    run = play(site, "adopt", "--check")
+    run = site.play("adopt", "--check")
     missing = [text for text in ("event-ttl: 2h0m0s", KUBELET_FLAG, "add_nodes") if text not in run.text]
     if (site.inventory / "adopted.yml").exists():
         return "check mode wrote the inventory"
@@ -140,25 +139,23 @@ def check(site: Site) -> str:
 
 
 def killed(site: Site) -> str:
-    run = kill_at(site, "playbooks/adopt.yml", KILL)
-    if not run.reached:
-        return f"not killed: {run.text[-1500:]}"
-    return refused(play(site, "site", "--check"), "an adoption or its rollback is unfinished")
+    interrupt(site, "adopt", KILL)
+    return refused(site.play("site", "--check"), "an adoption or its rollback is unfinished")
 
 
 def adopt(site: Site) -> str:
-    return problem_of(play(site, "adopt")) or unchanged(site, "containers")
+    return problem_of(site.play("adopt")) or unchanged(site, "containers")
 
 
 def changes_nothing(site: Site) -> str:
-    again = play(site, "adopt")
+    again = site.play("adopt")
     if again.problem() or again.changed():
         return again.problem() or f"adopt changed: {again.changed()}"
-    return problem_of(play(site, "site"), unchanged=True) or unchanged(site, "containers")
+    return problem_of(site.play("site"), unchanged=True) or unchanged(site, "containers")
 
 
 def roll_back(site: Site) -> str:
-    return play(site, "adopt", "-e", "adopt_rollback=true").problem() or unchanged(site, "containers", "files")
+    return site.play("adopt", "-e", "adopt_rollback=true").problem() or unchanged(site, "containers", "files")
 
 
 def under_prober(site: Site, endpoint: str, work: Callable[[], str], *, drains: bool = False) -> str:
@@ -190,8 +187,8 @@ def first_vip(site: Site) -> str:
     """Every control plane is also a load balancer, so that the VIP outlives the first one."""
     edit_inventory(site, lambda every: every["vars"].update(kube_vip=site.settings.vip, kube_api_port=VIP_PORT))
     edit_inventory(site, lambda every: every["children"].update(kube_lb={"children": {"kube_control_plane": {}}}))
-    return problem_of(play(site, "change_endpoint")) or refused(
-        play(site, "adopt", "-e", "adopt_rollback=true"), f"is now {site.settings.vip}:{VIP_PORT}"
+    return problem_of(site.play("change_endpoint")) or refused(
+        site.play("adopt", "-e", "adopt_rollback=true"), f"is now {site.settings.vip}:{VIP_PORT}"
     )
 
 
@@ -206,7 +203,7 @@ def grow(site: Site) -> str:
     nodes.up(site.settings, list(NEW_PLANES))
     hosts = {name: {"ansible_host": site.settings.node(name).address} for name in NEW_PLANES}
     edit_inventory(site, lambda every: every["children"]["kube_control_plane"]["hosts"].update(hosts))
-    return problem_of(play(site, "add_nodes", "-e", f"nodes={','.join(NEW_PLANES)}")) or edits_kept(site)
+    return problem_of(site.play("add_nodes", "-e", f"nodes={','.join(NEW_PLANES)}")) or edits_kept(site)
 
 
 def runs_release(site: Site, *components: str) -> str:
@@ -227,7 +224,7 @@ def runs_release(site: Site, *components: str) -> str:
 
 def roll(site: Site, playbook: str, *components: str) -> str:
     """components: those that must have their pinned version afterwards."""
-    return play(site, playbook).problem() or edits_kept(site) or runs_release(site, *components)
+    return site.play(playbook).problem() or edits_kept(site) or runs_release(site, *components)
 
 
 def upgrade_containerd(site: Site) -> str:
@@ -250,8 +247,8 @@ def upgrade(site: Site, version: str) -> str:
 
 
 def is_ordinary(site: Site) -> str:
-    drift = play(site, "diff", "-e", "diff_fail=true").problem()
-    return drift or problem_of(play(site, "site"), unchanged=True)
+    drift = site.play("diff", "-e", "diff_fail=true").problem()
+    return drift or problem_of(site.play("site"), unchanged=True)
 
 
 def destroy(site: Site) -> str:
@@ -269,7 +266,7 @@ def destroy(site: Site) -> str:
 def replace(site: Site) -> str:
     site.admin = NEW_PLANES[0]
     nodes.up(site.settings, [PLANE])
-    return problem_of(play(site, "replace_node", "-e", f"nodes={PLANE}")) or edits_kept(site)
+    return problem_of(site.play("replace_node", "-e", f"nodes={PLANE}")) or edits_kept(site)
 
 
 def steps(site: Site) -> Steps:

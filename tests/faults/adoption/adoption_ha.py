@@ -27,7 +27,7 @@ from tests.faults.adoption.adoption_cluster import EXTRAS, PLANE, WORKER
 from tests.faults.adoption.adoption_ha_cluster import BALANCER, NODES, PLANES, PORT, lost_settings
 from tests.faults.operations import operations_drift
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import UNSEEN_SECONDS, play
+from tests.faults.support.cases import UNSEEN_SECONDS
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.prober import admin_conf, probed
 from tests.faults.support.steps import StepAction, problem_of
@@ -58,7 +58,7 @@ def build(site: Site) -> str:
 
 def check(site: Site) -> str:
     adoption.record_baseline(site)
-    checked = play(site, "adopt", "--check")
+    checked = site.play("adopt", "--check")
     problems = [checked.problem(), *(f"it claims: {claim}" for claim in FALSE_CLAIMS if claim in checked.text)]
     problems += ["check mode wrote the inventory"] * (site.inventory / "adopted.yml").exists()
     problems += ["the encryption key is printed"] * (adoption_ha_cluster.encryption_key(site) in checked.text)
@@ -70,7 +70,7 @@ def adopt(site: Site) -> str:
     written, key = site.inventory / "adopted.yml", adoption_ha_cluster.encryption_key(site)
     if not written.exists():
         adoption.record_baseline(site)
-    adopted = play(site, "adopt")
+    adopted = site.play("adopt")
     if problem := problem_of(adopted):
         return problem
     if key in adopted.text + written.read_text(encoding="utf-8"):
@@ -79,12 +79,12 @@ def adopt(site: Site) -> str:
 
 
 def changes_nothing(site: Site) -> str:
-    return problem_of(play(site, "site"), unchanged=True) or unchanged(site, "containers")
+    return problem_of(site.play("site"), unchanged=True) or unchanged(site, "containers")
 
 
 def replace(site: Site) -> str:
     """Destroy the first control plane. The fresh machine must be refused until it resolves the endpoint's name."""
-    replace_node, problem = partial(play, site, "replace_node", "-e", f"nodes={PLANE}"), ""
+    replace_node, problem = partial(site.play, "replace_node", "-e", f"nodes={PLANE}"), ""
     is_original = run(exec_argv(site.settings, PLANE, ["test", "-d", EXTRAS]), check=False).returncode == 0
     if is_original:
         faults.kill(site.settings, [PLANE])
@@ -100,7 +100,7 @@ def replace(site: Site) -> str:
 
 def upgrade(site: Site) -> str:
     site.version = UPGRADED
-    if problem := play(site, "upgrade").problem():
+    if problem := site.play("upgrade").problem():
         return problem
     adoption.edit_inventory(site, lambda every: every["vars"].update(kube_version=UPGRADED))
     return adoption.runs_release(site, "kubelet", "etcd")
@@ -122,7 +122,7 @@ def change_address(site: Site, node: str) -> str:
 
 def move(site: Site, node: str) -> str:
     new = change_address(site, node)
-    if problem := problem_of(play(site, "move_node", "-e", f"nodes={node}")):
+    if problem := problem_of(site.play("move_node", "-e", f"nodes={node}")):
         return problem
     addresses = site.kubectl("get", "node", node, "-o", "jsonpath={.status.addresses[*].address}").split()
     return "" if new in addresses else f"the Node has the addresses {addresses}"
@@ -131,7 +131,7 @@ def move(site: Site, node: str) -> str:
 def rebuild(site: Site, node: str) -> str:
     uid = partial(site.kubectl, "get", "node", node, "--ignore-not-found", "-o", "jsonpath={.metadata.uid}")
     before = uid()
-    rebuilt = play(site, "replace_node", "-e", f"nodes={node}", "-e", "replace_anew=true")
+    rebuilt = site.play("replace_node", "-e", f"nodes={node}", "-e", "replace_anew=true")
     return problem_of(rebuilt) or ("the Node is the old one" if uid() == before else "")
 
 

@@ -29,7 +29,7 @@ from tests.faults.adoption import adoption, adoption_cluster
 from tests.faults.adoption.adoption_cluster import EXTRAS, PLANE, PREFLIGHT, WAIT_SECONDS, shell
 from tests.faults.adoption.adoption_ha_cluster import PLANES
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import UNSEEN_SECONDS, play
+from tests.faults.support.cases import UNSEEN_SECONDS
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.prober import admin_conf, probed
 from tests.faults.support.steps import problem_of, refused
@@ -109,7 +109,7 @@ def adopt(site: Site) -> str:
 
 def warns(site: Site) -> str:
     list_balancers(site, listed=False)
-    run = play(site, "reboot", "--check", "-e", f"nodes={PLANE}")
+    run = site.play("reboot", "--check", "-e", f"nodes={PLANE}")
     return run.problem() or _missing(run.text, "keepalived", "adopt_vip=true")
 
 
@@ -125,12 +125,12 @@ def _has_one_holder(site: Site) -> str:
 
 def site_is_refused(site: Site) -> str:
     list_balancers(site, listed=True)
-    return refused(play(site, "site", "--check"), "adopt_vip=true")
+    return refused(site.play("site", "--check"), "adopt_vip=true")
 
 
 def take_over(site: Site) -> str:
     list_balancers(site, listed=True)
-    run = play(site, "adopt", "-e", "adopt_vip=true")
+    run = site.play("adopt", "-e", "adopt_vip=true")
     left = [node for node in PLANES if "auth_pass" in site.on(node, "cat", KEEPALIVED)]
     problem = (
         problem_of(run) if run.status or run.verify else "it was already taken over: continue with step 206 or 208"
@@ -141,7 +141,7 @@ def take_over(site: Site) -> str:
 
 def roll_back(site: Site) -> str:
     list_balancers(site, listed=True)
-    if problem := play(site, "adopt", "-e", "adopt_vip_rollback=true").problem():
+    if problem := site.play("adopt", "-e", "adopt_vip_rollback=true").problem():
         return problem
     list_balancers(site, listed=False)
     differing = [
@@ -160,7 +160,7 @@ def replace(site: Site) -> str:
         recreate_at = time.monotonic() + UNSEEN_SECONDS
         nodes.recreate(site.settings, [PLANE])
         time.sleep(max(0.0, recreate_at - time.monotonic()))
-    if problem := problem_of(play(site, "replace_node", "-e", f"nodes={PLANE}")):
+    if problem := problem_of(site.play("replace_node", "-e", f"nodes={PLANE}")):
         return problem
     checks = {
         "it is not a load balancer": "systemctl -q is-active keepalived && systemctl -q is-active haproxy",
@@ -182,7 +182,7 @@ def steps(site: Site) -> Steps:
     return [
         ("kubeadm builds a cluster behind its own keepalived and HAProxy", partial(build, site)),
         ("`adopt` takes it over, and reports the VIP", partial(adopt, site)),
-        ("`site` changes nothing", lambda: problem_of(play(site, "site"), unchanged=True)),
+        ("`site` changes nothing", lambda: problem_of(site.play("site"), unchanged=True)),
         ("`reboot --check` warns, and `site` names the takeover", lambda: warns(site) or site_is_refused(site)),
         ("`adopt_vip` puts the VIP under `kube_lb`", partial(under_prober, site, take_over)),
         ("`adopt_vip_rollback` restores the original files", partial(under_prober, site, roll_back)),

@@ -49,8 +49,8 @@ from tests.faults.adoption.adoption_kubespray_cluster import (
     planes,
 )
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import UNSEEN_SECONDS, play
-from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.cases import UNSEEN_SECONDS
+from tests.faults.support.killing import Point, interrupt
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Passed, StepAction, problem_of, refused
 
@@ -141,14 +141,14 @@ def prepare(site: Site) -> str:
 
 
 def check(site: Site) -> str:
-    run = play(site, "adopt", "--check")
+    run = site.play("adopt", "--check")
     missing = [text for text in PRINTED if text not in " ".join(run.text.split())]
     return run.problem() or (f"not printed: {missing}" if missing else unchanged(site, "containers", "files"))
 
 
 def killed(site: Site) -> str:
-    run = kill_at(site, "playbooks/adopt.yml", KILL)
-    return unchanged(site, "containers") if run.reached else f"not killed: {run.text[-1500:]}"
+    interrupt(site, "adopt", KILL)
+    return unchanged(site, "containers")
 
 
 def uses_proxies(site: Site, port: int, workers: Collection[str] = (WORKER,)) -> str:
@@ -184,31 +184,31 @@ def join_worker(site: Site) -> str:
     host = {NEW_WORKER: {"ansible_host": site.settings.node(NEW_WORKER).address}}
     adoption.edit_inventory(site, lambda every: every["children"]["kube_node"]["hosts"].update(host))
     return (
-        problem_of(play(site, "site"))
+        problem_of(site.play("site"))
         or uses_proxies(site, PORT, (WORKER, NEW_WORKER))
-        or problem_of(play(site, "site"), unchanged=True)
+        or problem_of(site.play("site"), unchanged=True)
     )
 
 
 def roll_back(site: Site) -> str:
     """A node that adopt has not taken over rules out a rollback. Its join has moved a pod of CoreDNS."""
     if f" {NEW_WORKER}:" in (site.inventory / "adopted.yml").read_text(encoding="utf-8"):
-        if problem := problem_of(play(site, "remove_node", "-e", f"nodes={NEW_WORKER}")):
+        if problem := problem_of(site.play("remove_node", "-e", f"nodes={NEW_WORKER}")):
             return problem
         adoption.edit_inventory(site, lambda every: every["children"]["kube_node"]["hosts"].pop(NEW_WORKER))
         nodes.remove(site.settings, [NEW_WORKER])
         adoption.forget_stopped_containers(site)
-    run = play(site, "adopt", "-e", "adopt_rollback=true", *_downtime(site))
+    run = site.play("adopt", "-e", "adopt_rollback=true", *_downtime(site))
     return run.problem() or unchanged(site, "containers", "files")
 
 
 def change_port(site: Site) -> str:
     adoption.edit_inventory(site, lambda every: every["vars"].update(kube_local_proxy_port=local_proxy.PORT))
-    return problem_of(play(site, "change_endpoint")) or uses_proxies(site, local_proxy.PORT)
+    return problem_of(site.play("change_endpoint")) or uses_proxies(site, local_proxy.PORT)
 
 
 def retire(site: Site) -> str:
-    if problem := problem_of(play(site, "change_endpoint", "-e", "endpoint_retire=true")):
+    if problem := problem_of(site.play("change_endpoint", "-e", "endpoint_retire=true")):
         return problem
     return f"{WORKER} still listens on {PORT}" if site.on(WORKER, "ss", "-Hltn", f"sport = :{PORT}").strip() else ""
 
@@ -222,7 +222,7 @@ def add_vip(site: Site) -> str:
     adoption.edit_inventory(
         site, lambda every: every["children"].update(kube_lb={"children": {"kube_control_plane": {}}})
     )
-    problem = problem_of(play(site, "change_endpoint")) or uses_proxies(site, local_proxy.PORT)
+    problem = problem_of(site.play("change_endpoint")) or uses_proxies(site, local_proxy.PORT)
     return problem or ("the kubelet has restarted" if kubelet() != before else "")
 
 
@@ -233,7 +233,7 @@ def replace(site: Site) -> str:
         recreate_at = time.monotonic() + UNSEEN_SECONDS
         nodes.recreate(site.settings, [PLANE])
         time.sleep(max(0.0, recreate_at - time.monotonic()))
-    return problem_of(play(site, "replace_node", "-e", f"nodes={PLANE}"))
+    return problem_of(site.play("replace_node", "-e", f"nodes={PLANE}"))
 
 
 def upgrade(site: Site) -> str:
@@ -242,23 +242,23 @@ def upgrade(site: Site) -> str:
     manifests = "".join(site.on(node, "sh", "-c", f"cat {ETC}/manifests/*") for node in PLANES)
     if SSL in manifests or ETCD_SSL in manifests:
         return "a manifest still has one of kubespray's certificate directories"
-    return play(site, "diff", "-e", "diff_fail=true").problem()
+    return site.play("diff", "-e", "diff_fail=true").problem()
 
 
 def renew(site: Site) -> str:
-    return problem_of(play(site, "renew_certificates", "-e", "renew_all=true"))
+    return problem_of(site.play("renew_certificates", "-e", "renew_all=true"))
 
 
 def restore(site: Site) -> str:
     """An object that is newer than the backup must be gone afterwards."""
-    if problem := play(site, "backup_etcd").problem():
+    if problem := site.play("backup_etcd").problem():
         return problem
     listing = "ls /var/backups/kubernetes/*.db 2>/dev/null"
     found = [(path, node) for node in PLANES for path in inside(site.settings, node, listing, check=False).split()]
     snapshot, host = max(found, key=lambda entry: entry[0].rpartition("-")[2])
     marker = f"newer-{time.time_ns()}"
     site.kubectl("create", "configmap", marker)
-    run = partial(play, site, "restore_etcd", "-e", f"snapshot={snapshot} snapshot_host={host}")
+    run = partial(site.play, "restore_etcd", "-e", f"snapshot={snapshot} snapshot_host={host}")
     asked = run()
     words = re.search(r"confirm=\S+", asked.text)
     if not words:
@@ -273,7 +273,7 @@ def move(site: Site) -> str:
     adopted, old = site.inventory / "adopted.yml", f" address: {site.settings.node(WORKER).address}\n"
     if old in (text := adopted.read_text(encoding="utf-8")):
         new = adoption_ha.change_address(site, WORKER)
-        if problem := refused(play(site, "move_node", "-e", f"nodes={WORKER}"), "its kubelet would listen only on"):
+        if problem := refused(site.play("move_node", "-e", f"nodes={WORKER}"), "its kubelet would listen only on"):
             return problem
         adopted.write_text(text.replace(old, f" address: {new}\n"), encoding="utf-8")
     return adoption_ha.move(site, WORKER)

@@ -24,8 +24,8 @@ from lab.errors import LabError
 from lab.releases import release
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
+from tests.faults.support.objects import Object
 
-Object = dict[str, Any]
 NAME = "awkward"
 FULL, CORDONED, TAINTED = "w1", "cp3", ("w1", "cp2")
 # These are only Node objects, so their DaemonSet pods never start.

@@ -57,7 +57,7 @@ def edited(site: Site, host: str, path: str, edit: str) -> Iterator[None]:
 
 
 def play(site: Site, playbook: str, *arguments: str) -> Run:
-    return site.play(f"playbooks/{playbook}.yml", *arguments, callback="quorum.kubeadm.progress")
+    return site.play(playbook, *arguments, callback="quorum.kubeadm.progress")
 
 
 def unless_refused(run: Run, words: str) -> str:

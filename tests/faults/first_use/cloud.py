@@ -82,7 +82,7 @@ class CloudCampaign:
         site.version = version.recorded(site.inventory) or site.version
 
     def play(self, playbook: str, *arguments: str) -> Run:
-        return self.site.play(f"playbooks/{playbook}.yml", *arguments, callback="quorum.kubeadm.progress")
+        return self.site.play(playbook, *arguments, callback="quorum.kubeadm.progress")
 
     def public(self, name: str) -> str:
         prefix, _dot, number = self.settings.node(name).address.rpartition(".")

@@ -11,6 +11,7 @@ from contextlib import contextmanager
 
 from lab.releases import release
 from tests.e2e.support import Site
+from tests.faults.support.objects import api_object
 
 STRANGER, NODE = "lb1", "cp2"
 HOST_PORT, NODE_PORT = 8080, 30080
@@ -46,9 +47,7 @@ def published_pod(site: Site) -> Iterator[dict[str, tuple[str, int]]]:
         "ports": [{"containerPort": 80, "hostPort": HOST_PORT}],
     }
     spec = {"type": "NodePort", "selector": {"run": "web"}, "ports": [{"port": 80, "nodePort": NODE_PORT}]}
-    service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": spec}
-    script = 'echo "$0" | kubectl --kubeconfig /etc/kubernetes/admin.conf apply -f -'
-    site.on(NODE, "sh", "-c", script, json.dumps({"apiVersion": "v1", "kind": "List", "items": [service, pod]}))
+    site.apply(api_object("v1", "Service", "web", spec=spec), pod)
     try:
         site.kubectl("wait", "--for=condition=Ready", "pod/web", "--timeout=120s")
         addresses = site.kubectl("get", "pod/web", "service/web", "-o", "jsonpath={..podIP} {..clusterIP}").split()

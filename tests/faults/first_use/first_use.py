@@ -35,9 +35,8 @@ from tests.faults.first_use.first_use_lab import (
     failure,
     warnings_problem,
 )
-from tests.faults.networking.proxy_lab import require
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.steps import Failed, Passed
+from tests.faults.support.steps import Failed, Passed, require
 from tests.lanes import KUBE_VERSION
 
 NAME = "first-use"

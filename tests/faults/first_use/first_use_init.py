@@ -18,8 +18,7 @@ from tests import quick_start
 from tests.e2e.support import Run
 from tests.faults.first_use.first_use_controller import HOME
 from tests.faults.first_use.first_use_lab import INVENTORY, USER, FirstUseLab, failure
-from tests.faults.networking.proxy_lab import require
-from tests.faults.support.steps import Passed
+from tests.faults.support.steps import Passed, require
 
 INIT = "ansible-playbook quorum.kubeadm.init"
 ACCEPT_KEYS = re.compile(r"^\s*((?:mkdir -p .* && )?printf '%s\\n' .* >> \S+)\s*$", re.MULTILINE)

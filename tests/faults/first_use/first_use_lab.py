@@ -23,9 +23,9 @@ from lab.settings import CHECKOUT
 from lab.shell import parallel, run
 from tests.e2e.support import PLAYBOOK, Run, Site
 from tests.faults.first_use.first_use_controller import HOME, Controller
-from tests.faults.networking.proxy_lab import eventually, require
 from tests.faults.support import logged_run
 from tests.faults.support.logged_campaign import LoggedCampaign
+from tests.faults.support.steps import eventually, require
 from tests.quick_start import ARCHIVE
 
 USER, INVENTORY, OVERRIDES = "ubuntu", "cluster", "containers.json"

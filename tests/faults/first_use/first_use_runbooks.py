@@ -24,9 +24,8 @@ from lab.shell import parallel, run
 from tests import page_commands
 from tests.faults.first_use.first_use_controller import HOME
 from tests.faults.first_use.first_use_lab import INVENTORY, FirstUseLab, failure, warnings_problem
-from tests.faults.networking.proxy_lab import require
 from tests.faults.support.numbered_steps import Steps
-from tests.faults.support.steps import Passed
+from tests.faults.support.steps import Passed, require
 
 DOCS = CHECKOUT / "docs"
 REPLACE = (DOCS / "nodes.md", "Replace a dead control plane node")

@@ -18,9 +18,9 @@ from tests.faults.first_use import first_use_runbooks as runbooks
 from tests.faults.first_use.first_use_controller import HOME
 from tests.faults.first_use.first_use_lab import INVENTORY, FirstUseLab
 from tests.faults.first_use.first_use_runbooks import DOCS, MACHINES, SETTINGS, Reader, commands, inventory_hosts
-from tests.faults.networking.proxy_lab import require
 from tests.faults.supplied import acme_server
 from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.steps import require
 from tests.lanes import KUBE_VERSION
 
 UPGRADE = (DOCS / "upgrade.md", "Upgrade the cluster")

@@ -29,8 +29,9 @@ from tests.faults.first_use.first_use_lab import INVENTORY
 from tests.faults.first_use.first_use_runbooks import commands
 from tests.faults.first_use.first_use_tasks import UPGRADE
 from tests.faults.first_use.quick_start_lab import NODES, PLANES, RATE, RATE_WITHOUT_LIMIT, QuickStartLab, playbook
-from tests.faults.networking.proxy_lab import context_servers, require
+from tests.faults.networking.proxy_lab import context_servers
 from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import require
 from tests.lanes import KUBE_VERSION
 
 NAME = "quick-start"

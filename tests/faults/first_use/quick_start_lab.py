@@ -29,8 +29,8 @@ from tests.e2e.observer import API_ERRORS, connect
 from tests.e2e.support import Run, Site
 from tests.faults.first_use.first_use_lab import INVENTORY, KUBECONFIG, FirstUseLab, failure, warnings_problem
 from tests.faults.first_use.first_use_runbooks import HOSTS, SETTINGS
-from tests.faults.networking.proxy_lab import context_servers, require
-from tests.faults.support.steps import Failed, Passed
+from tests.faults.networking.proxy_lab import context_servers
+from tests.faults.support.steps import Failed, Passed, require
 
 PLANES, NODES = "kube_control_plane", "kube_node"
 # The probes continue for this long after an operation, whose last change may take effect late.

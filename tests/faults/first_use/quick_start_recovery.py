@@ -23,8 +23,8 @@ from tests.faults.first_use.first_use_controller import HOME
 from tests.faults.first_use.first_use_lab import failure
 from tests.faults.first_use.first_use_runbooks import DOCS, REACTION_SECONDS, commands
 from tests.faults.first_use.quick_start_lab import PLANES, QuickStartLab, playbook
-from tests.faults.networking.proxy_lab import require
 from tests.faults.support.cases import newest_backup
+from tests.faults.support.steps import require
 
 RECOVER = (DOCS / "disaster-recovery.md", "Recover quorum")
 RESTORE = (DOCS / "disaster-recovery.md", "Restore all control plane nodes")

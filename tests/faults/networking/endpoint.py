@@ -24,8 +24,7 @@ from tests.faults.operations import operations
 from tests.faults.operations.operations_inputs import set_variables
 from tests.faults.operations.operations_reboot import GAP_SECONDS, RATE, on_each
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import play
-from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.killing import Point, interrupt
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.prober import admin_conf, probed
 from tests.faults.support.steps import problem_of, refused
@@ -71,31 +70,29 @@ def responds(site: Site, endpoint: tuple[int, int]) -> bool:
 
 
 def install(site: Site) -> str:
-    return operations.blank(site, site.version) or problem_of(play(site, "site"))
+    return operations.blank(site, site.version) or problem_of(site.play("site"))
 
 
 def preview(site: Site) -> str:
     use(site, NEW)
-    problem = refused(play(site, "site"), "quorum.kubeadm.change_endpoint")
-    problem = problem or refused(play(site, "change_endpoint", *RETIRE), "Switch to it first")
-    run = play(site, "change_endpoint", "--check")
+    problem = refused(site.play("site"), "quorum.kubeadm.change_endpoint")
+    problem = problem or refused(site.play("change_endpoint", *RETIRE), "Switch to it first")
+    run = site.play("change_endpoint", "--check")
     problem = problem or run.problem() or ("" if "Restart the kubelets" in run.text else "the plan was not printed")
     return problem or ("the new VIP responds" if responds(site, NEW) else "")
 
 
 def switch(site: Site) -> str:
     def work() -> str:
-        killed = kill_at(site, CHANGE, HALFWAY, *GENTLY)
-        if not killed.reached:
-            return f"the run ended before {HALFWAY.name}: {killed.text[-600:]}"
-        return problem_of(play(site, "change_endpoint", *GENTLY))
+        interrupt(site, CHANGE, HALFWAY, *GENTLY)
+        return problem_of(site.play("change_endpoint", *GENTLY))
 
     use(site, NEW)
     return under_prober(site, OLD, work)
 
 
 def keep_both(site: Site) -> str:
-    problem = problem_of(play(site, "site"), unchanged=True)
+    problem = problem_of(site.play("site"), unchanged=True)
     return problem or ("" if responds(site, OLD) and responds(site, NEW) else "an endpoint does not respond")
 
 
@@ -103,7 +100,7 @@ def roll_back(site: Site) -> str:
     for endpoint in (OLD, NEW):
         use(site, endpoint)
         server = "{}:{}".format(*address(site, endpoint))
-        if problem := problem_of(play(site, "change_endpoint")) or kubelet_uses(site, "w1", server):
+        if problem := problem_of(site.play("change_endpoint")) or kubelet_uses(site, "w1", server):
             return problem
     return ""
 
@@ -113,14 +110,14 @@ def refuse_retirement(site: Site) -> str:
     site.kubectl("create", "configmap", "pipeline", f"--from-literal=server=https://{vip}:6443")
     try:
         with socket.create_connection(address(site, OLD), 5) as client:
-            run = play(site, "change_endpoint", *RETIRE)
+            run = site.play("change_endpoint", *RETIRE)
             return refused(run, "ConfigMap default/pipeline", f"connected to {vip}:6443: {client.getsockname()[0]}")
     finally:
         site.kubectl("delete", "configmap", "pipeline")
 
 
 def retire(site: Site) -> str:
-    return under_prober(site, NEW, lambda: problem_of(play(site, "change_endpoint", *RETIRE, *GENTLY)))
+    return under_prober(site, NEW, lambda: problem_of(site.play("change_endpoint", *RETIRE, *GENTLY)))
 
 
 def leftovers(site: Site) -> str:
@@ -133,14 +130,14 @@ def leftovers(site: Site) -> str:
     problems += ["an object has it"] if vip in objects else []
     problems += ["the old VIP responds"] if responds(site, OLD) else []
     problems += ["the controller's kubeconfig has it"] if vip in site.cluster.kubeconfig.read_text("utf-8") else []
-    drift = play(site, "diff", "-e", "diff_fail=true").problem()
-    return "; ".join(filter(None, [*problems, drift])) or problem_of(play(site, "site"), unchanged=True)
+    drift = site.play("diff", "-e", "diff_fail=true").problem()
+    return "; ".join(filter(None, [*problems, drift])) or problem_of(site.play("site"), unchanged=True)
 
 
 def add(site: Site, *names: str) -> str:
     nodes.up(site.settings, list(names))
     inventory.write(site.settings, site.inventory)
-    return problem_of(play(site, "add_nodes", "-e", f"nodes={','.join(names)}"))
+    return problem_of(site.play("add_nodes", "-e", f"nodes={','.join(names)}"))
 
 
 def join_worker(site: Site) -> str:
@@ -150,11 +147,11 @@ def join_worker(site: Site) -> str:
 def to_name(site: Site) -> str:
     vip, port = address(site, NEW)
     use(site, NEW, kube_control_plane_endpoint=NAME)
-    if problem := refused(play(site, "change_endpoint"), f"cannot resolve {NAME}"):
+    if problem := refused(site.play("change_endpoint"), f"cannot resolve {NAME}"):
         return problem
     on_each(site, f"echo '{vip} {NAME}' >>/etc/hosts")
-    problem = problem_of(play(site, "change_endpoint")) or kubelet_uses(site, "w1", f"{NAME}:{port}")
-    return problem or problem_of(play(site, "site"), unchanged=True)
+    problem = problem_of(site.play("change_endpoint")) or kubelet_uses(site, "w1", f"{NAME}:{port}")
+    return problem or problem_of(site.play("site"), unchanged=True)
 
 
 def install_single(site: Site) -> str:
@@ -164,14 +161,14 @@ def install_single(site: Site) -> str:
     hosts = yaml.safe_load((site.inventory / "hosts.yml").read_text("utf-8"))
     hosts["all"]["children"]["kube_lb"]["hosts"] = {}
     (site.inventory / "hosts.yml").write_text(yaml.safe_dump(hosts, sort_keys=False), "utf-8")
-    return problem_of(play(site, "site"))
+    return problem_of(site.play("site"))
 
 
 def first_vip(site: Site) -> str:
     inventory.write(site.settings, site.inventory)
     use(site, OLD)
     own = (int(site.settings.node("cp2").address.rpartition(".")[2]), 6443)
-    result = under_prober(site, own, lambda: problem_of(play(site, "change_endpoint", *GENTLY)))
+    result = under_prober(site, own, lambda: problem_of(site.play("change_endpoint", *GENTLY)))
     return result or kubelet_uses(site, "w1", "{}:{}".format(*address(site, OLD))) or result
 
 

@@ -25,12 +25,13 @@ from lab.releases import RELINKED, release
 from tests.e2e import workload
 from tests.e2e.support import Site
 from tests.e2e.upgrading import members
-from tests.faults.addons.addons_apps import api_object, request
+from tests.faults.addons.addons_apps import request
 from tests.faults.networking import local_proxies_gaps, local_proxies_network, local_proxies_operations
-from tests.faults.networking.proxy_lab import PROXY, ProxyLab, changed_hosts, eventually, programs, require
+from tests.faults.networking.proxy_lab import PROXY, ProxyLab, changed_hosts, programs
 from tests.faults.operations.operations import SAMPLE_LESS_OFTEN
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.steps import Passed
+from tests.faults.support.objects import api_object
+from tests.faults.support.steps import Passed, eventually, require
 from tests.lanes import KUBE_VERSION
 
 NAME = "local-proxies"

@@ -19,8 +19,8 @@ from bench.faults import Victim, control_plane_lost, freezes, loses_power
 from bench.goals import Goal
 from bench.operations import PLANNED_SECONDS
 from tests.e2e.observer import ADMIN_CONF
-from tests.faults.networking.proxy_lab import ProxyLab, context_servers, eventually, read_through, require
-from tests.faults.support.steps import Failed, Passed, problem_of
+from tests.faults.networking.proxy_lab import ProxyLab, context_servers, read_through
+from tests.faults.support.steps import Failed, Passed, eventually, problem_of, require
 from tests.lanes import KUBE_VERSION
 
 CLIENT = "w1"
@@ -178,7 +178,7 @@ def upgrade(lab: ProxyLab) -> str:
     lab.site.cluster.proxy_node = CLIENT
     figure = measure(lab.site.cluster, lab.progress, scenario)
     if not any(problems):
-        found = {node["status"]["nodeInfo"]["kubeletVersion"] for node in lab.objects("nodes")}
+        found = {node["status"]["nodeInfo"]["kubeletVersion"] for node in lab.site.get("nodes")["items"]}
         problems += [] if found == {f"v{KUBE_VERSION}"} else [f"the kubelets run {sorted(found)}"]
     problem = "; ".join(filter(None, [*problems, *problems_of(scenario, figure)]))
     return Failed(problem, describe(scenario, figure)) if problem else Passed(describe(scenario, figure))

@@ -30,14 +30,14 @@ from lab.releases import release
 from tests.e2e import workload
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
-from tests.faults.networking.proxy_lab import PROXY, ProxyLab, eventually, require
+from tests.faults.networking.proxy_lab import PROXY, ProxyLab
 from tests.faults.operations import operations_outage
 from tests.faults.operations.operations import SAMPLE_LESS_OFTEN
 from tests.faults.operations.operations_inputs import set_variables
 from tests.faults.operations.operations_outage import BALANCERS, GUARD, NOT_READY_SECONDS
 from tests.faults.support.cases import containers
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.steps import Failed, Passed, problem_of
+from tests.faults.support.steps import Failed, Passed, eventually, problem_of, require
 from tests.lanes import KUBE_VERSION
 
 NAME = "local-proxies-move"
@@ -114,12 +114,12 @@ def to_proxies(lab: ProxyLab) -> str:
 
 def ready_since(lab: ProxyLab) -> dict[str, str]:
     """A node that is not Ready even for a moment gets a new time, so no polling is needed."""
-    nodes = [node for node in lab.objects("nodes") if is_ready(node)]
+    nodes = [node for node in lab.site.get("nodes")["items"] if is_ready(node)]
     return {node["metadata"]["name"]: condition(node, "Ready")["lastTransitionTime"] for node in nodes}
 
 
 def replica_nodes(lab: ProxyLab) -> list[str]:
-    pods = lab.objects("pods", "-l", f"app={workload.NAME}")
+    pods = lab.site.get("pods", "-l", f"app={workload.NAME}")["items"]
     return [pod["spec"]["nodeName"] for pod in pods if is_ready(pod) and "deletionTimestamp" not in pod["metadata"]]
 
 

@@ -17,11 +17,11 @@ from bench.priority import prioritizing
 from lab.podman import containers
 from tests.faults.install.reset import ResetCampaign
 from tests.faults.networking import local_proxies_gaps
-from tests.faults.networking.proxy_lab import PROXY, ProxyLab, eventually, require
+from tests.faults.networking.proxy_lab import PROXY, ProxyLab
 from tests.faults.nodes import move
 from tests.faults.support.cases import newest_backup
 from tests.faults.support.numbered_steps import Steps
-from tests.faults.support.steps import Passed
+from tests.faults.support.steps import Passed, eventually, require
 from tests.monitoring.monitor import Monitor
 
 CONFIRM = "confirm=kubernetes"
@@ -69,7 +69,7 @@ def restore(lab: ProxyLab) -> str:
     asked = re.findall(r"confirm=give-up-[\w,-]+", lab.run("restore_etcd", *options).text)
     require(asked, "the preview of the restore asks for no confirmation")
     lab.run("restore_etcd", *options, asked[0])
-    found = {one["metadata"]["name"] for one in lab.objects("configmaps")} & {kept, lost}
+    found = {one["metadata"]["name"] for one in lab.site.get("configmaps")["items"]} & {kept, lost}
     require(found == {kept}, f"of {kept} and {lost}, the restored cluster has {sorted(found)}")
     eventually(lambda: lab.unready() or lab.clients_problem(PROXY))
     lab.check_proxies()
@@ -124,7 +124,10 @@ def monitor(lab: ProxyLab) -> str:
 def remove_worker(lab: ProxyLab) -> str:
     lab.verified("remove_node", f"nodes={REMOVED}")
     left = ResetCampaign(lab.site).left(REMOVED)
-    require(REMOVED not in {node["metadata"]["name"] for node in lab.objects("nodes")}, f"{REMOVED} is still a Node")
+    require(
+        REMOVED not in {node["metadata"]["name"] for node in lab.site.get("nodes")["items"]},
+        f"{REMOVED} is still a Node",
+    )
     require(not left, f"left behind on {left}")
     lab.remove(REMOVED)
     return ""

@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import gzip
-import json
 import platform
 import time
 from collections.abc import Callable, Collection, Iterable, Mapping
@@ -143,8 +142,8 @@ class NetworkCluster:
         """Probe the Service and each pod from every node. Returns the failures, or ""."""
         deadline = time.monotonic() + REACHED_SECONDS
         while True:
-            service = json.loads(self.site.kubectl("get", "service", NAME, "-o", "json"))
-            pods = json.loads(self.site.kubectl("get", "pods", "-l", f"app={NAME}", "-o", "json"))["items"]
+            service = self.site.get("service", NAME)
+            pods = self.site.get("pods", "-l", f"app={NAME}")["items"]
             asked = urls(service, pods)
             nodes = [name for name in self.site.cluster.names if not name.startswith("lb")]
             failed = {name: self.site.on(name, "python3", "-c", ASK, *asked) for name in nodes}

@@ -17,10 +17,10 @@ from bench.goals import Goal
 from bench.operations import PLANNED_SECONDS
 from tests.faults.networking.local_proxies_gaps import CLIENT, problems_of
 from tests.faults.networking.network_cluster import RATE, NetworkCluster
-from tests.faults.networking.proxy_lab import context_servers, read_through, require
+from tests.faults.networking.proxy_lab import context_servers, read_through
 from tests.faults.support.cases import slug
 from tests.faults.support.numbered_steps import Steps
-from tests.faults.support.steps import problem_of
+from tests.faults.support.steps import problem_of, require
 from tests.lanes import KUBE_VERSION
 
 API_SERVERS = "restart_pods=kube-apiserver"

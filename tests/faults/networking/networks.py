@@ -9,7 +9,6 @@ restored. The last three have local proxies instead of a VIP.
 
 from __future__ import annotations
 
-import json
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 from functools import cache, partial
@@ -131,7 +130,7 @@ class Migration(NetworkCluster):
     def remaining(self, provider: str) -> str:
         """Only this pod network may remain, and all pods must have addresses from it."""
         found = self.site.kubectl("get", "daemonsets", "-A", "-o", "jsonpath={.items[*].metadata.name}").split()
-        pods = json.loads(self.site.kubectl("get", "pods", "-A", "-o", "json"))["items"]
+        pods = self.site.get("pods", "-A")["items"]
         addresses = {pod["metadata"]["name"]: own_address(pod) for pod in pods}
         others = [
             f"{name} has {address}"

@@ -10,32 +10,29 @@ import re
 import shutil
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import Any
 
 import yaml
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import is_finished, is_ready
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.workloads import CONTROL_PLANE_LABEL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from lab import inventory, nodes
 from lab import version as lab_version
-from lab.errors import LabError
 from lab.podman import containers, inside
 from lab.shell import parallel
 from tests.e2e.observer import ADMIN_CONF, connect
 from tests.e2e.support import Run, Site
 from tests.faults.support.logged_campaign import LoggedCampaign
-from tests.faults.support.steps import problem_of
+from tests.faults.support.objects import Object
+from tests.faults.support.steps import eventually, problem_of, require
 
-MINUTES, SETTLE_SECONDS = 30, 180
+MINUTES = 30
 PROXY = f"{local_proxy.ADDRESS}:{local_proxy.PORT}"
 # A control plane's kubelet uses its own API server.
 WORKER_CLIENTS, PLANE_CLIENTS = {"kubelet", "kube-proxy", "flanneld"}, {"kube-proxy", "flanneld"}
 CHANGED = re.compile(r"^(\S+) +: ok=\d+ +changed=([1-9]\d*)", re.MULTILINE)
 SERVERS = "echo 'show servers state kube_api' | socat - UNIX-CONNECT:/run/haproxy/admin.sock"
 SERVER_IS_UP = "2"
-Object = dict[str, Any]
 
 
 class ProxyLab(LoggedCampaign):
@@ -121,12 +118,11 @@ class ProxyLab(LoggedCampaign):
     def on_each(self, names: Sequence[str], script: str) -> dict[str, str]:
         return dict(zip(names, parallel(lambda name: inside(self.site.settings, name, script), names), strict=True))
 
-    def objects(self, *words: str) -> list[Object]:
-        return list(json.loads(self.site.kubectl("get", *words, "-o", "json"))["items"])
-
     def unready(self) -> str:
         """The nodes and pods that are not Ready, or ""."""
-        found = [one for one in self.objects("nodes,pods", "-A") if not one["metadata"].get("deletionTimestamp")]
+        found = [
+            one for one in self.site.get("nodes,pods", "-A")["items"] if not one["metadata"].get("deletionTimestamp")
+        ]
         names = [one["metadata"]["name"] for one in found if not is_ready(one) and not is_finished(one)]
         return f"not Ready: {', '.join(names)}" if names else ""
 
@@ -148,7 +144,7 @@ class ProxyLab(LoggedCampaign):
         """The current address of each control plane."""
         return {
             node["metadata"]["name"]: row["address"]
-            for node in self.objects("nodes", "-l", CONTROL_PLANE_LABEL)
+            for node in self.site.get("nodes", "-l", CONTROL_PLANE_LABEL)["items"]
             for row in node["status"]["addresses"]
             if row["type"] == "InternalIP"
         }
@@ -164,25 +160,6 @@ class ProxyLab(LoggedCampaign):
         """Every proxy and the controller's kubeconfig must follow the control planes."""
         eventually(self.backends_problem, 20)
         self.check_contexts(self.site.cluster.kubeconfig)
-
-
-def require(condition: object, problem: str) -> None:
-    """End the step with this problem, unless the condition holds."""
-    if not condition:
-        raise LabError(problem)
-
-
-def eventually(find_problem: Callable[[], str], seconds: float = SETTLE_SECONDS) -> None:
-    """Wait until there is no problem, or end the step with the last one."""
-    problem = ""
-    for _attempt in polling.attempts(seconds, 2.0):
-        try:
-            problem = find_problem()
-        except LabError as exc:
-            problem = str(exc)
-        if not problem:
-            return
-    raise LabError(f"after {seconds:g} s, {problem}")
 
 
 def changed_hosts(run: Run) -> list[str]:

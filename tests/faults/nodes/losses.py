@@ -21,7 +21,7 @@ from lab.releases import release
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, RATE, members, state, watched
 from tests.e2e.workload import Workload
-from tests.faults.support.cases import UNSEEN_SECONDS, slug
+from tests.faults.support.cases import UNSEEN_SECONDS, install, slug
 from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import StepAction, outcome, problem_of, refused
 
@@ -59,8 +59,7 @@ class LossCampaign:
         self.ended = 0.0
 
     def install(self) -> str:
-        self.site.cluster.recreate()
-        return problem_of(self.site.play("site.yml"))
+        return install(self.site)
 
     def serve(self) -> str:
         self.workload.start(release(self.site.version).test_image)

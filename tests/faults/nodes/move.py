@@ -24,7 +24,7 @@ from tests.faults.operations import operations_drift
 from tests.faults.operations.operations import MINUTES, blank
 from tests.faults.operations.operations_reboot import RATE, cordoned, on_each
 from tests.faults.support import numbered_steps
-from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.killing import Point, interrupt
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.prober import admin_conf, probed
 from tests.faults.support.steps import problem_of, refused
@@ -89,7 +89,7 @@ def traces(site: Site, old: IPv4Interface) -> list[str]:
     pattern = re.compile(rf"\b{re.escape(str(old.ip))}\b")
     files = on_each(site, SEARCH.format(address=old.ip))
     found = [f"{name}:{path}" for name, paths in files.items() for path in paths.split()]
-    objects = json.loads(site.kubectl("get", "configmaps,nodes,pods,endpointslices", "-A", "-o", "json"))["items"]
+    objects = site.get("configmaps,nodes,pods,endpointslices", "-A")["items"]
     # Until a member restarts, its mirror pod shows the --initial-cluster flag that the guard has replaced.
     texts = {f"{one['kind']} {one['metadata']['name']}": JOIN_FLAG.sub("", json.dumps(one)) for one in objects}
     found += [name for name, text in texts.items() if pattern.search(text)]
@@ -157,8 +157,8 @@ def moved(site: Site, node: str, *options: str, planned: bool = True, killed: Po
             site.on(node, "ip", "address", "add", str(new), "dev", "eth0")
         else:
             operations_drift.move(site, node, new)
-        if killed and not (first := kill_at(site, MOVE, killed, *options)).reached:
-            return f"the run ended before it was killed: {first.text[-300:]}"
+        if killed:
+            interrupt(site, MOVE, killed, *options)
         if problem := problem_of(site.play(MOVE, *options)):
             return problem
         return (remove_address(site, node, old, new) if planned else "") or aftermath(site, node, old, before)

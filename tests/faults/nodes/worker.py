@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 import resource
 import time
 from functools import partial
@@ -18,6 +17,7 @@ from lab.errors import LabError
 from lab.releases import release
 from tests.e2e.support import Site
 from tests.e2e.workload import NAME, manifests
+from tests.faults.support.cases import install
 from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import Passed, StepAction, problem_of
 from tests.lanes import KUBE_VERSION
@@ -54,21 +54,14 @@ class WorkerCampaign:
 
     def build(self) -> str:
         """Install a cluster with the workload."""
-        self.site.cluster.recreate()
-        if problem := problem_of(self.site.play("site.yml", *PODS)):
+        if problem := install(self.site, *PODS):
             return problem
         self.deploy()
         return ""
 
     def deploy(self) -> None:
         """A Deployment of two replicas, and a PodDisruptionBudget of one."""
-        image = release(KUBE_VERSION).test_image
-        for manifest in manifests(image):
-            text = json.dumps(manifest)
-            self.site.on(
-                self.site.admin, "sh", "-c",
-                'printf %s "$1" | kubectl --kubeconfig /etc/kubernetes/admin.conf apply -f -', "x", text,
-            )  # fmt: skip
+        self.site.apply(*manifests(release(KUBE_VERSION).test_image))
 
     def spread(self) -> str:
         """Put one of the Deployment's pods on the worker that will be removed, so that there is something to drain."""
@@ -98,7 +91,7 @@ class WorkerCampaign:
 
     def joined(self) -> str:
         """The Node must exist, be Ready and have its label from the inventory."""
-        node = json.loads(self.site.kubectl("get", "node", WORKER, "-o", "json"))
+        node = self.site.get("node", WORKER)
         ready = [one["status"] for one in node["status"]["conditions"] if one["type"] == "Ready"]
         zone = node["metadata"]["labels"].get("topology.kubernetes.io/zone")
         return "" if ready == ["True"] and zone else f"Ready: {ready}, zone: {zone}"

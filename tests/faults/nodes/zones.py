@@ -91,7 +91,7 @@ class ZoneCampaign:
     def build(self) -> str:
         self.site.cluster.recreate()
         run = self.site.play("site.yml")
-        nodes = json.loads(self.site.kubectl("get", "nodes", "-o", "json"))["items"]
+        nodes = self.site.get("nodes")["items"]
         self.zones = {
             node["metadata"]["name"]: node["metadata"]["labels"].get("topology.kubernetes.io/zone", "")
             for node in nodes
@@ -99,7 +99,7 @@ class ZoneCampaign:
         return problem_of(run)
 
     def pods(self, name: str) -> list[PlacedPod]:
-        listed = json.loads(self.site.kubectl("get", "pods", "-l", f"app={name}", "-o", "json"))["items"]
+        listed = self.site.get("pods", "-l", f"app={name}")["items"]
         return placed(listed, self.zones)
 
     def settled(self, name: str, expected: dict[str, int], seconds: int = 120) -> str:

@@ -53,7 +53,7 @@ SETUP = "3 control planes, 2 workers, 1 or 2 load balancers (not in the VM steps
 
 
 def play(site: Site, playbook: str, *arguments: str) -> str:
-    return problem_of(site.play(f"playbooks/{playbook}.yml", *arguments))
+    return problem_of(site.play(playbook, *arguments))
 
 
 def blank(site: Site, version: str) -> str:

@@ -25,7 +25,6 @@ from lab.releases import release
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
 from tests.faults.diagnosis.diagnosis_faults import ETCDCTL, fill_etcd
-from tests.faults.support.cases import play
 from tests.faults.support.steps import Passed, StepAction, problem_of, refused
 
 SCHEDULER = "kube-scheduler"
@@ -133,20 +132,20 @@ def in_effect(site: Site) -> str:
 def rejects(site: Site) -> str:
     flags = {"audit-policy-file": "/etc/kubernetes/audit/mine.yaml", "anonymous-auth": False}
     given = {"kube_control_plane_api_server_args": flags, "kube_control_plane_audit_policy": {}}
-    return refused(play(site, "rolling_restart", "-e", json.dumps(given)), "mine.yaml", "--anonymous-auth=false")
+    return refused(site.play("rolling_restart", "-e", json.dumps(given)), "mine.yaml", "--anonymous-auth=false")
 
 
 def applies(site: Site) -> str:
     token = secrets.token_urlsafe(24)
     source(site).touch(mode=0o600)
     source(site).write_text(yaml.safe_dump({"kube_control_plane": {"vars": variables(token)}}), encoding="utf-8")
-    pending = play(site, "site", "--check", "--diff")
+    pending = site.play("site", "--check", "--diff")
     if pending.status or "admission.yaml" not in pending.text:
         return pending.problem() or "site does not report the pending files"
-    run = play(site, "rolling_restart", "--diff", "-v", "-e", f"nodes={','.join(control_planes(site))}")
+    run = site.play("rolling_restart", "--diff", "-v", "-e", f"nodes={','.join(control_planes(site))}")
     if problem := problem_of(run) or in_effect(site):
         return problem
-    after = play(site, "site", "--check")
+    after = site.play("site", "--check")
     if any(token in one.text for one in (pending, run, after)):
         return "the output shows the content of a file"
     return after.problem() or ("site still reports a pending change" if "rolling_restart" in after.text else "")
@@ -157,9 +156,9 @@ def rolls_back(site: Site) -> str:
     checksums = partial(shell, site, node, f"sha256sum {ROOT}/*/* /etc/kubernetes/manifests/*")
     before = checksums()
     broken = {"kube_control_plane_authentication": {"jwt": [BAD_EXPRESSION]}, "kube_control_plane_pods_timeout": 45}
-    run = play(site, "rolling_restart", "-e", f"nodes={node}", "-e", json.dumps(broken))
+    run = site.play("rolling_restart", "-e", f"nodes={node}", "-e", json.dumps(broken))
     after, ready = checksums(), shell(site, node, "k get --raw /readyz")
-    repair = play(site, "rolling_restart", "-e", f"nodes={node}")
+    repair = site.play("rolling_restart", "-e", f"nodes={node}")
     if not run.status or "was rolled back" not in run.text:
         return f"no rollback: {run.problem()}"
     if after != before or ready != "ok":
@@ -175,13 +174,13 @@ def fails_over(site: Site) -> str:
     api = open_api({"kubeconfig": str(path), "endpoints": [], "timeout": 30}, dry_run=False)
     found = failover.measure(site.settings, api, release(site.version).test_image)
     text = f"{found['node']} NotReady after {found['noticed']} s, its pod ready elsewhere after {found['seconds']} s"
-    return problem_of(play(site, "verify")) or (Passed(text) if found["seconds"] <= failover.FAILOVER.most else text)
+    return problem_of(site.play("verify")) or (Passed(text) if found["seconds"] <= failover.FAILOVER.most else text)
 
 
 def defragments(site: Site) -> str:
     """The databases grow to 130 MiB, which needs the default quota or more."""
     node, timer = control_planes(site)[0], ("-e", "etcd_defrag_timer=true")
-    if problem := play(site, "site", *timer).problem():
+    if problem := site.play("site", *timer).problem():
         return problem
     revision = f"$({ETCDCTL} endpoint status -w fields | awk '/\"Revision\"/ {{print $3}}')"
     shell(site, node, f"{fill_etcd(130)}; {ETCDCTL} del fill/ --prefix; {ETCDCTL} compact --physical {revision}")
@@ -194,7 +193,7 @@ def defragments(site: Site) -> str:
     text = f"the databases had {sizes[0]} MiB, and then {sizes[1]} MiB"
     if min(sizes[0]) < 100 or max(sizes[1]) > 50:
         return f"{text}: {journal[-400:]}"
-    return problem_of(play(site, "site", "-e", "etcd_defrag_timer=false")) or Passed(text)
+    return problem_of(site.play("site", "-e", "etcd_defrag_timer=false")) or Passed(text)
 
 
 def database_mib(site: Site, node: str) -> int:

@@ -15,7 +15,6 @@ from typing import Any
 
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
-from tests.faults.support.cases import play
 from tests.faults.support.steps import Passed, StepAction, problem_of, refused
 
 SCHEDULER = "/etc/kubernetes/manifests/kube-scheduler.yaml"
@@ -29,7 +28,7 @@ def diff(site: Site, inventory: Path | None = None) -> tuple[Run, set[str]]:
     """Run diff as a CI job would. Returns its differences, and what it could not compare."""
     path = site.work / "diff.json"
     path.unlink(missing_ok=True)
-    run = play(site, "diff", "-e", "diff_fail=true", "-e", f"output_file={path}", inventory=inventory)
+    run = site.play("diff", "-e", "diff_fail=true", "-e", f"output_file={path}", inventory=inventory)
     if not path.exists():
         return run, {f"no report: {run.problem()}"}
     report = json.loads(path.read_text(encoding="utf-8"))["diff"]
@@ -62,7 +61,7 @@ def edited(site: Site, node: str, path: str, expression: str) -> Iterator[None]:
 
 def manual_changes(site: Site) -> str:
     plane, node = site.admin, worker(site)
-    zone = json.loads(site.kubectl("get", "node", node, "-o", "json"))["metadata"]["labels"][ZONE]
+    zone = site.get("node", node)["metadata"]["labels"][ZONE]
     scheduler = (
         rf"s/^    - kube-scheduler$/&\n    - --vmodule=a=3/; s/^    image:/    env: [{{name: A, value: {CANARY}}}]\n&/"
     )
@@ -75,7 +74,7 @@ def manual_changes(site: Site) -> str:
         site.kubectl("label", "--overwrite", "node", node, f"{ZONE}=elsewhere")
         try:
             report, found = diff(site)
-            plan = play(site, "rolling_restart", "--check")
+            plan = site.play("rolling_restart", "--check")
         finally:
             site.kubectl("label", "--overwrite", "node", node, f"{ZONE}={zone}")
             site.on(node, "sh", "-c", f"rm {DROP_IN}; systemctl daemon-reload")
@@ -133,9 +132,9 @@ def new_address_is_detected(site: Site) -> str:
     )
     move(site, node, next_address(old))
     try:
-        problem = refused(play(site, "site", inventory=inventory), *advice, f"nodes={node}")
+        problem = refused(site.play("site", inventory=inventory), *advice, f"nodes={node}")
         quick = ("-e", "verify_probe_pods=false", "-e", "verify_timeout=5")
-        rows = play(site, "verify", *quick, inventory=inventory).verify.get("rows", [])
+        rows = site.play("verify", *quick, inventory=inventory).verify.get("rows", [])
         _run, found = diff(site, inventory)
     finally:
         move(site, node, old)
@@ -151,7 +150,7 @@ def replacement_adopts_address(site: Site, node: str = "") -> str:
     old = address_of(site, node)
     for address in (next_address(old), old):
         move(site, node, address)
-        run = play(site, "replace_node", "-e", f"nodes={node}", inventory=inventory_with(site, node, address))
+        run = site.play("replace_node", "-e", f"nodes={node}", inventory=inventory_with(site, node, address))
         if problem := problem_of(run):
             return problem
         # Logs and exec take the same route to the kubelet.
@@ -160,7 +159,7 @@ def replacement_adopts_address(site: Site, node: str = "") -> str:
 
 
 def latency_figures(site: Site) -> str:
-    run = play(site, "verify")
+    run = site.play("verify")
     figures = {row["check"]: row["found"] for row in run.verify.get("rows", [])}
     found = [f"{check}: {figures.get(check, 'missing')}" for check in ("api latency", "pod startup")]
     if problem := problem_of(run):

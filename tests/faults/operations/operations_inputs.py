@@ -22,7 +22,7 @@ from lab.shell import wait_for
 from tests.e2e.support import Site
 from tests.faults.operations.operations_reboot import RATE
 from tests.faults.security.rotate_key import ETCDCTL, LONGEST_GAP
-from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.killing import Point, interrupt
 from tests.faults.support.prober import probed
 from tests.faults.support.steps import StepAction, outcome, problem_of, refused
 
@@ -163,8 +163,7 @@ def refuse_site(site: Site) -> str:
 
 def enable(site: Site) -> str:
     def work() -> str:
-        if not kill_at(site, ENABLE, HALFWAY).reached:
-            return f"the run ended before {HALFWAY.name}"
+        interrupt(site, ENABLE, HALFWAY)
         problem, stored = problem_of(site.play(ENABLE)), stored_secrets(site)
         return outcome(
             [problem, unreadable_secret(site), "" if set(stored) == {"encrypted"} else f"etcd has {dict(stored)}"]

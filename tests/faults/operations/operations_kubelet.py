@@ -17,7 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import UN
 from lab.releases import release
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Run, Site
-from tests.faults.support.cases import play
+from tests.faults.support.objects import pod_controller
 from tests.faults.support.steps import StepAction, problem_of, refused
 
 KEPT = {"maxPods": 77, "systemReserved": {"ephemeral-storage": "100Mi"}, "evictionHard": {"pid.available": "1%"}}
@@ -40,7 +40,7 @@ def configure(site: Site, config: dict[str, Any], **others: Any) -> None:
 
 
 def restart(site: Site) -> Run:
-    return play(site, "rolling_restart", "-e", f"nodes={member(site)}")
+    return site.play("rolling_restart", "-e", f"nodes={member(site)}")
 
 
 def configz(site: Site, node: str) -> dict[str, Any]:
@@ -59,7 +59,7 @@ def differences(site: Site, node: str, expected: dict[str, Any]) -> str:
 
 
 def lacks_defaults(site: Site, node: str) -> str:
-    status = json.loads(site.kubectl("get", "node", node, "-o", "json"))["status"]
+    status = site.get("node", node)["status"]
     if not status["allocatable"]["cpu"].endswith("m") or "memory" not in configz(site, node).get("kubeReserved", {}):
         return f"{node} reserves nothing: {status['allocatable']}"
     # The lab's containers mask logind, so only a VM can show the kubelet's lock.
@@ -86,7 +86,7 @@ def in_effect(site: Site) -> str:
 def refusals(site: Site) -> str:
     try:
         configure(site, {}, kube_control_plane_kubelet_config={"maxPods": 20})
-        problem = refused(play(site, "site"), "differs between hosts", "use kubelet_config")
+        problem = refused(site.play("site"), "differs between hosts", "use kubelet_config")
         configure(site, {"featureGates": {"NoSuchGate": True}})
         return problem or refused(restart(site), "would not start", "NoSuchGate")
     finally:
@@ -95,7 +95,7 @@ def refusals(site: Site) -> str:
 
 def apply(site: Site) -> str:
     configure(site, KEPT | TEMPORARY)
-    run = play(site, "site")
+    run = site.play("site")
     if not run.status or f"kubelet.service on {member(site)} must restart" not in run.text:
         return f"site did not ask for a restart: {run.end()}"
     return problem_of(restart(site)) or differences(site, member(site), TEMPORARY) or in_effect(site)
@@ -113,12 +113,6 @@ def steps(site: Site) -> list[tuple[str, StepAction]]:
         ("site reports a pool's kubelet settings, and rolling_restart applies them", partial(apply, site)),
         ("removed kubelet settings go away", partial(remove, site)),
     ]
-
-
-def workload(kind: str, name: str, pod: dict[str, Any]) -> dict[str, Any]:
-    labels = {"app": name}
-    spec = {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}}
-    return {"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name, "namespace": "kube-system"}, "spec": spec}
 
 
 def cloud_addons(site: Site) -> list[dict[str, Any]]:
@@ -139,29 +133,29 @@ def cloud_addons(site: Site) -> list[dict[str, Any]]:
         "containers": [{"name": "idle", "image": image, "args": ["pause"]}],
         "volumes": [{"name": name, "hostPath": {"path": path}} for name, path in files.items()],
     }
-    application = workload("Deployment", "cloud-application", agnhost.pod_spec(agnhost.container("web", image)))
+    application = pod_controller(
+        "Deployment", "cloud-application", agnhost.pod_spec(agnhost.container("web", image)), "kube-system"
+    )
     return [
         {"name": "cloud-application", "version": "1.0.0", "objects": [application]},
         {
             "name": CONTROLLER,
             "version": "1.0.0",
             "provides": ["cloud-provider"],
-            "objects": [workload("DaemonSet", CONTROLLER, controller)],
+            "objects": [pod_controller("DaemonSet", CONTROLLER, controller, "kube-system")],
         },
     ]
 
 
 def without_controller(site: Site) -> str:
-    run = play(site, "site", "-e", "kubelet_cloud_provider=external")
+    run = site.play("site", "-e", "kubelet_cloud_provider=external")
     named = UNINITIALIZED in json.dumps(run.verify) and "Restart CoreDNS" not in run.text
     return problem_of(run) or ("" if named else f"verify does not name the taint: {run.verify}")
 
 
 def with_controller(site: Site) -> str:
-    run = play(
-        site, "site", "-e", json.dumps({"kubelet_cloud_provider": "external", "kube_addons": cloud_addons(site)})
-    )
-    problem = problem_of(run) or problem_of(run := play(site, "verify"))
+    run = site.play("site", "-e", json.dumps({"kubelet_cloud_provider": "external", "kube_addons": cloud_addons(site)}))
+    problem = problem_of(run) or problem_of(run := site.play("verify"))
     return problem or (f"the taint is still there: {run.verify}" if UNINITIALIZED in json.dumps(run.verify) else "")
 
 

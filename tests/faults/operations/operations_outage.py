@@ -10,17 +10,16 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
-from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import agnhost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import is_ready
 from bench.failover import FAILOVER, FAILOVER_SECONDS, READY_SECONDS
 from lab import faults
-from lab.podman import inside
 from lab.releases import release
 from lab.shell import wait_for
-from tests.e2e.support import ADMIN_CONF, Site
+from tests.e2e.support import Site
 from tests.faults.support.cases import containers
+from tests.faults.support.objects import Object, api_object, pod_controller
 from tests.faults.support.steps import Failed, Passed, StepAction, problem_of
 
 BALANCERS, PLANES, WORKERS = ("lb1", "lb2"), ("cp1", "cp2", "cp3"), ("w1", "w2")
@@ -31,7 +30,6 @@ RECOVERY_SECONDS = 60
 # Without the guard, a silent node is NotReady after the grace period of 50 s and one pass of the node controller.
 NOT_READY_SECONDS = 70
 LIMIT_SECONDS, GUARD = 90, "quorum-kubeadm-eviction-guard"
-Object = dict[str, Any]
 
 
 def objects(image: str) -> list[Object]:
@@ -39,21 +37,8 @@ def objects(image: str) -> list[Object]:
     spec, labels = agnhost.pod_spec(agnhost.container("web", image)), {"app": "web"}
     spread = {"maxSkew": 1, "topologyKey": "kubernetes.io/hostname", "whenUnsatisfiable": "ScheduleAnyway"}
     spread_spec = {**spec, "topologySpreadConstraints": [{**spread, "labelSelector": {"matchLabels": labels}}]}
-    deployment = {
-        "apiVersion": "apps/v1",
-        "kind": "Deployment",
-        "metadata": {"name": "web"},
-        "spec": {
-            "replicas": REPLICAS,
-            "selector": {"matchLabels": labels},
-            "template": {"metadata": {"labels": labels}, "spec": spread_spec},
-        },
-    }
-    unmanaged = [
-        {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": node}, "spec": {**spec, "nodeName": node}}
-        for node in WORKERS
-    ]
-    return [deployment, *unmanaged]
+    unmanaged = [api_object("v1", "Pod", node, NAMESPACE, spec={**spec, "nodeName": node}) for node in WORKERS]
+    return [pod_controller("Deployment", "web", spread_spec, NAMESPACE, replicas=REPLICAS), *unmanaged]
 
 
 def read(site: Site, *words: str) -> list[Object]:
@@ -73,12 +58,10 @@ def unready_nodes(site: Site) -> set[str]:
 
 @contextmanager
 def workload(site: Site) -> Iterator[None]:
-    manifest = json.dumps({"apiVersion": "v1", "kind": "List", "items": objects(release(site.version).test_image)})
     site.kubectl("create", "namespace", NAMESPACE)
     try:
         wait_for("the service account", lambda: bool(read(site, "serviceaccounts")), READY_SECONDS, 1.0)
-        create = f"kubectl --kubeconfig {ADMIN_CONF} -n {NAMESPACE} create -f - <<'JSON'\n{manifest}\nJSON"
-        inside(site.settings, site.admin, create)
+        site.apply(*objects(release(site.version).test_image))
         wait_for("the pods", lambda: len(nodes_of_ready_pods(site)) == REPLICAS + len(WORKERS), READY_SECONDS, 2.0)
         yield
     finally:

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 import time
 from collections.abc import Sequence
 from dataclasses import replace
@@ -18,7 +17,7 @@ from lab.podman import containers, inside
 from lab.shell import parallel, wait_for
 from tests.e2e.support import Site
 from tests.e2e.upgrading import GENTLY
-from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.killing import Point, interrupt
 from tests.faults.support.prober import admin_conf, probed
 from tests.faults.support.steps import Passed, StepAction, problem_of
 
@@ -73,7 +72,7 @@ def prepare(site: Site) -> None:
 
 
 def cordoned(site: Site) -> list[str]:
-    items = json.loads(site.kubectl("get", "nodes", "-o", "json"))["items"]
+    items = site.get("nodes")["items"]
     return sorted(node["metadata"]["name"] for node in items if node["spec"].get("unschedulable"))
 
 
@@ -104,9 +103,7 @@ def killed_and_resumed(site: Site, only: Sequence[str] = ()) -> str:
 
     def work() -> str:
         point = replace(HALFWAY, nth=1) if only else HALFWAY
-        killed = kill_at(site, REBOOT, point, *options)
-        if not killed.reached:
-            return f"the run ended before it was killed: {killed.text[-300:]}"
+        interrupt(site, REBOOT, point, *options)
         wait_for("the rebooting machine", partial(have_booted, site, point.nth), 2 * vm.BOOT_TIMEOUT, pause=3)
         return problem_of(site.play(REBOOT, *options)) or leftovers(site, names) or Passed(f"{len(names)} rebooted")
 

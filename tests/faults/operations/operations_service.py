@@ -15,7 +15,8 @@ from lab.releases import release
 from lab.shell import wait_for
 from tests.e2e.support import ADMIN_CONF, Run, Site
 from tests.faults.operations.operations_reboot import QUICKLY, REBOOT, cordoned, leftovers, prepare
-from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.killing import Point, interrupt
+from tests.faults.support.objects import pod_controller
 from tests.faults.support.steps import StepAction, problem_of
 
 WORKERS, LAST, OTHERS = ["w1", "w2"], "cp1", ("cp2", "cp3")
@@ -53,10 +54,7 @@ def broken_kube_proxy(site: Site) -> str:
 
 def block_the_drain(site: Site) -> None:
     pod = agnhost.pod_spec(agnhost.container("hold", release(site.version).test_image)) | {"nodeName": LAST}
-    selector = {"matchLabels": {"app": "hold"}}
-    spec = {"selector": selector, "template": {"metadata": {"labels": selector["matchLabels"]}, "spec": pod}}
-    manifest = json.dumps({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "hold"}, "spec": spec})
-    inside(site.settings, LAST, f"kubectl --kubeconfig {ADMIN_CONF} create -f - <<'JSON'\n{manifest}\nJSON")
+    site.apply(pod_controller("Deployment", "hold", pod))
     site.kubectl("rollout", "status", "deployment", "hold")
     site.kubectl("create", "pdb", "hold", "--selector=app=hold", "--min-available=1")
 
@@ -100,12 +98,9 @@ def last_api_server(site: Site) -> str:
     return "; ".join(filter(None, problems)) or problem_of(site.play(*restart))
 
 
-def killed_and_resumed(site: Site, name: str, point: Point, first: str, *later: str) -> str:
+def killed_and_resumed(site: Site, playbook: str, point: Point, first: str, *later: str) -> str:
     """`first` and `later` are the options of the killed run, and of those that follow it."""
-    playbook = f"playbooks/{name}.yml"
-    killed = kill_at(site, playbook, point, "-e", first)
-    if not killed.reached:
-        return f"the run ended before it was killed: {killed.text[-300:]}"
+    interrupt(site, playbook, point, "-e", first)
     for options in later:
         if problem := problem_of(site.play(playbook, "-e", options)):
             return problem

@@ -47,7 +47,7 @@ class Runbook:
         }
 
     def play(self, playbook: str, *flags: str, **options: object) -> Run:
-        run = self.site.play(f"playbooks/{playbook}.yml", *flags, "-e", json.dumps(options, default=str))
+        run = self.site.play(playbook, *flags, "-e", json.dumps(options, default=str))
         self.outputs.append(run.text)
         return run
 

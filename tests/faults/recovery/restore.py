@@ -30,7 +30,7 @@ from tests.e2e.workload import NAME, Workload
 from tests.faults.recovery import restore_phases
 from tests.faults.recovery.restored_ledger import RestoredLedger, check_restored
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import save_text, slug
+from tests.faults.support.cases import install, save_text, slug
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Passed, outcome, problem_of
@@ -137,11 +137,7 @@ class RestoreCampaign:
 
     def build(self) -> str:
         """Install a cluster with a workload and 100 MB in etcd."""
-        self.site.cluster.recreate()
-        run = self.site.play("site.yml")
-        if problem := problem_of(run, unchanged=False):
-            return problem
-        return self.furnish()
+        return install(self.site) or self.furnish()
 
     def furnish(self) -> str:
         """Start the workload and write the data."""

@@ -28,9 +28,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import loc
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock import LockHolder
 from bench.ssh_log import counting_environment
 from lab import nodes
-from lab.settings import CHECKOUT
 from lab.shell import wait_for
-from tests.e2e.support import PLAYBOOK, Site
+from tests.e2e.support import Site
+from tests.faults.support.killing import start
 from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import StepAction, outcome, problem_of
 
@@ -123,23 +123,15 @@ class ConcurrentRuns:
         folder = self.site.work / name
         folder.mkdir()
         home, budget, log = self.site.work / controller, folder / "budget.json", folder / "log"
-        env = {
-            **os.environ, "ANSIBLE_HOME": str(home), "ANSIBLE_NOCOLOR": "1", "PYTHONUNBUFFERED": "1",
-            **counting_environment(budget),
-            "ANSIBLE_SSH_CONTROL_PATH_DIR": str(folder), "ANSIBLE_STDOUT_CALLBACK": "default",
-        }  # fmt: skip
-        inventory = self.site.edit(lambda children: label(children, name))
-        argv = [str(PLAYBOOK), "site.yml", "-i", str(inventory), "-e", f"kube_version={self.site.version}"]
+        env = self.site.environment(folder) | counting_environment(budget) | {"ANSIBLE_HOME": str(home)}
+        argv = self.site.command("site.yml", inventory=self.site.edit(lambda children: label(children, name)))
         with log.open("wb") as stream:
-            process = subprocess.Popen(
-                argv, cwd=CHECKOUT, env=env, stdin=subprocess.DEVNULL, stdout=stream, stderr=subprocess.STDOUT,
-                start_new_session=True,
-            )  # fmt: skip
+            process = start(argv, env, stream)
         self.runs.append(BackgroundRun(name, home, log, budget, process, time.monotonic()))
         return self.runs[-1]
 
     def label(self) -> str:
-        node = json.loads(self.site.kubectl("get", "node", NODE, "-o", "json"))
+        node = self.site.get("node", NODE)
         return str(node["metadata"]["labels"].get(LABEL, ""))
 
     def holder(self) -> LockHolder | None:

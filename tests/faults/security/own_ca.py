@@ -34,7 +34,6 @@ from tests.e2e.support import LOGS, PRIVATE, Site
 from tests.faults.operations import operations
 from tests.faults.security import secret_scan
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import play
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Passed, problem_of, refused
 
@@ -127,7 +126,7 @@ def refuse_unsuitable(site: Site, company: Company) -> str:
     ageing = issued("Ageing", company.root, days=(-1, 200))
     supply(site, {"etcd_ca_cert": ageing.cert, "etcd_ca_key": ageing.key})
     on_control_plane(site, ["sh", "-c", f"mkdir -p {PKI} && cat >{PKI}/ca.crt"], company.cluster.cert)
-    problem = refused(play(site, "site"), "in less than a year", "has an intermediate CA", "kube_ca_chain")
+    problem = refused(site.play("site"), "in less than a year", "has an intermediate CA", "kube_ca_chain")
     site.on(site.admin, "rm", f"{PKI}/ca.crt")
     return problem
 
@@ -142,7 +141,7 @@ def install(site: Site, company: Company) -> str:
         "ANSIBLE_CACHE_PLUGIN_CONNECTION": str(kept),
     }
     with mock.patch.dict(os.environ, logging):
-        run = play(site, "site", "-vvvv", "--diff")
+        run = site.play("site", "-vvvv", "--diff")
     return problem_of(run) or ("the output has a private key" if PRIVATE.search(run.text) else "")
 
 
@@ -179,16 +178,16 @@ def reject_relatives(site: Site, company: Company) -> str:
 
 
 def change_nothing(site: Site) -> str:
-    problem = problem_of(play(site, "site"), unchanged=True)
+    problem = problem_of(site.play("site"), unchanged=True)
     with mock.patch.dict(os.environ):
         del os.environ[PASSWORD_VARIABLE]
-        return problem or play(site, "certificates").problem()
+        return problem or site.play("certificates").problem()
 
 
 def refuse_another(site: Site, company: Company) -> str:
     supply(site, {"kube_ca_cert": company.sibling.cert, "kube_ca_key": company.sibling.key})
     try:
-        return refused(play(site, "site"), "another public key", "quorum.kubeadm.rotate_ca")
+        return refused(site.play("site"), "another public key", "quorum.kubeadm.rotate_ca")
     finally:
         supply(site, company.variables())
 
@@ -199,7 +198,7 @@ def trust_root(site: Site, company: Company) -> str:
 
 
 def reset(site: Site, company: Company) -> str:
-    run = play(site, "reset", "-e", "nodes=all", "-e", "confirm=kubernetes")
+    run = site.play("reset", "-e", "nodes=all", "-e", "confirm=kubernetes")
     if problem := run.problem():
         return problem
     left = [*files_with_keys(site, company), *site.on(site.admin, "find", "/etc", "-name", "ca-chain.crt").split()]

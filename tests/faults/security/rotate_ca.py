@@ -11,7 +11,6 @@ With --keep, it can resume at any step:
 from __future__ import annotations
 
 import base64
-import json
 import re
 import time
 from collections.abc import Callable, Collection, Iterator, Sequence
@@ -34,8 +33,7 @@ from tests.faults.security import own_ca
 from tests.faults.security import rotate_ca_clients as clients
 from tests.faults.security.rotate_ca_clients import SavedCredentials
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import play
-from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.killing import Point, interrupt
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.prober import probed
 from tests.faults.support.steps import outcome, problem_of, refused
@@ -63,7 +61,7 @@ SETUP = f"Steps 201 to 209 have three control planes, and clients send {RATE:g} 
 
 
 def rotate(site: Site, *arguments: str) -> str:
-    run = play(site, "rotate_ca", *arguments)
+    run = site.play("rotate_ca", *arguments)
     return "a private key was printed" if "PRIVATE KEY" in run.text else problem_of(run)
 
 
@@ -82,8 +80,7 @@ def no_remains(site: Site) -> str:
         site, f"ls /etc/kubernetes/ca-rotation.json {PKI}/rotation.json {PKI}/ca-signer.crt 2>/dev/null || :"
     )
     problems = [f"{node} has {' '.join(names.split())}" for node, names in found.items() if names]
-    lists = ("get", "configmap", "-n", "kube-system", "extension-apiserver-authentication", "-o", "json")
-    data = json.loads(site.kubectl(*lists))["data"]
+    data = site.get("configmap", "-n", "kube-system", "extension-apiserver-authentication")["data"]
     published = [pem.fingerprints(data[key]) for key in ("client-ca-file", "requestheader-client-ca-file")]
     problems += [] if published == keys(site)[:2] else ["extension-apiserver-authentication has other CAs"]
     return "; ".join(problems)
@@ -109,10 +106,10 @@ def install(site: Site, version: str = KUBE_VERSION) -> str:
     (site.inventory / addons.INVENTORY_FILE).unlink(missing_ok=True)
     if version == BEFORE:
         addons.prepare(site.settings, ["metrics-server"], [BEFORE, AFTER], site.inventory)
-    if problem := problem_of(play(site, "site")):
+    if problem := problem_of(site.play("site")):
         return problem
     clients.start_pod(site)
-    clients.apply(site, clients.TOKEN_SECRET)
+    site.apply(clients.TOKEN_SECRET)
     SavedCredentials(site, "old").save()
     return ""
 
@@ -120,7 +117,7 @@ def install(site: Site, version: str = KUBE_VERSION) -> str:
 def preview(site: Site) -> str:
     before = keys(site)
     site.on("cp1", "sh", "-c", f"{ETCDCTL} snapshot save {SNAPSHOT}")
-    run = play(site, "rotate_ca", "--check")
+    run = site.play("rotate_ca", "--check")
     if problem := run.problem() or ("" if "sign: Sign with the new keys" in run.text else "no plan was printed"):
         return problem
     return "--check has changed the cluster" if keys(site) != before or run.changed() else no_remains(site)
@@ -128,10 +125,8 @@ def preview(site: Site) -> str:
 
 def killed_and_resumed(site: Site) -> str:
     def work() -> str:
-        killed = kill_at(site, "playbooks/rotate_ca.yml", SIGNING, *GENTLY)
-        if not killed.reached:
-            return f"the run ended before {SIGNING.name}: {killed.text[-900:]}"
-        return refused(play(site, "rotate_ca", *DROP), "not every host signs") or rotate(site, *GENTLY)
+        interrupt(site, "rotate_ca", SIGNING, *GENTLY)
+        return refused(site.play("rotate_ca", *DROP), "not every host signs") or rotate(site, *GENTLY)
 
     return under_prober(site, work)
 
@@ -139,22 +134,20 @@ def killed_and_resumed(site: Site) -> str:
 def paused(site: Site) -> str:
     """The old admin.conf and the token Secret block the drop until they are dealt with."""
     old = SavedCredentials(site, "old")
-    if problem := expect(old, 200) or refused(play(site, "site"), "rotate_ca"):
+    if problem := expect(old, 200) or refused(site.play("site"), "rotate_ca"):
         return problem
     old.status(site.admin, "/api/v1/namespaces/default/secrets")
-    problem = refused(play(site, "rotate_ca", *DROP), f"default/{clients.ACCOUNT}", "kubernetes-admin")
+    problem = refused(site.play("rotate_ca", *DROP), f"default/{clients.ACCOUNT}", "kubernetes-admin")
     time.sleep(60)
     return problem or rotate(site, "-e", "rotate_token_secrets=true")
 
 
 def dropped(site: Site) -> str:
-    again = play(site, "rotate_ca", *DROP)
+    again = site.play("rotate_ca", *DROP)
     problem = again.problem() or (f"a second drop changed {again.changed()}" if again.changed() else "")
     problem = problem or expect(SavedCredentials(site, "old"), 401) or no_remains(site)
     return (
-        problem
-        or problem_of(play(site, "site"), unchanged=True)
-        or play(site, "diff", "-e", "diff_fail=true").problem()
+        problem or problem_of(site.play("site"), unchanged=True) or site.play("diff", "-e", "diff_fail=true").problem()
     )
 
 
@@ -164,28 +157,28 @@ def has_metrics(site: Site) -> str:
 
 
 def renew(site: Site) -> str:
-    return problem_of(play(site, "renew_certificates", "-e", "renew_all=true"))
+    return problem_of(site.play("renew_certificates", "-e", "renew_all=true"))
 
 
 def join(site: Site, name: str) -> str:
     nodes.up(site.settings, [name])
     inventory.write(site.settings, site.inventory)
-    return problem_of(play(site, "add_nodes", "-e", f"nodes={name}"))
+    return problem_of(site.play("add_nodes", "-e", f"nodes={name}"))
 
 
 def restore(site: Site) -> str:
     given = ("-e", f"snapshot={SNAPSHOT}", "-e", "snapshot_host=cp1")
-    plan = play(site, "restore_etcd", *given)
+    plan = site.play("restore_etcd", *given)
     found = re.search(r"confirm=\S+", plan.text)
     if not found:
         return plan.problem() or "the plan asks for no acknowledgement"
-    problem = play(site, "restore_etcd", *given, "-e", found[0]).problem()
+    problem = site.play("restore_etcd", *given, "-e", found[0]).problem()
     return problem or no_remains(site) or expect(SavedCredentials(site, "old"), 401) or has_metrics(site)
 
 
 def upgrade(site: Site) -> str:
     site.version = AFTER
-    return problem_of(play(site, "upgrade", "-e", "drain_unmanaged=delete"))
+    return problem_of(site.play("upgrade", "-e", "drain_unmanaged=delete"))
 
 
 def roll_back(site: Site) -> str:
@@ -225,7 +218,7 @@ def extend(site: Site, *, expired: bool) -> str:
     before, pods = keys(site), system_pods(site)
     if expired:
         expire(site)
-        if problem := refused(play(site, "rotate_ca", *DOWNTIME), "rotate_mode=extend"):
+        if problem := refused(site.play("rotate_ca", *DOWNTIME), "rotate_mode=extend"):
             return problem
     problem = rotate(site, "-e", "rotate_mode=extend", *DOWNTIME) or expect(SavedCredentials(site, "old"), 200)
     if problem:
@@ -241,13 +234,13 @@ def shut_out_without_worker(site: Site, options: Sequence[str]) -> str:
     other.write_text("not a kubeconfig", "utf-8")
     faults.kill(site.settings, ["w1"])
     try:
-        run = play(site, "rotate_ca", *options, "-e", f"kube_kubeconfig={other}")
+        run = site.play("rotate_ca", *options, "-e", f"kube_kubeconfig={other}")
     finally:
         nodes.power_on(site.settings, ["w1"])
     problem = "" if run.status and "nodes=w1" in run.text else "the run has not named the removal of w1"
     status = SavedCredentials(site, "old").status(site.admin, "/api/v1/secrets")
     problem = problem or ("" if status == 403 else f"the leaked certificate gets {status}")
-    run = play(site, "site")
+    run = site.play("site")
     problem = problem or refused(run, "is not a cluster administrator", "rotate_mode=leak")
     return problem or ("the run has not taken the Lease" if "only valid on this Ansible host" in run.text else "")
 
@@ -258,10 +251,10 @@ def leak(site: Site) -> str:
     site.kubectl("create", "clusterrolebinding", "planted", "--clusterrole=view", "--user=planted")
     if problem := shut_out_without_worker(site, options):
         return problem
-    killed = kill_at(site, "playbooks/rotate_ca.yml", Point("the shut-out", r"TASK \[Load balancers"), *options)
-    if not killed.reached or (status := old.status(site.admin, "/api/v1/secrets")) != 403:
-        return f"the leaked certificate gets {status}" if killed.reached else f"not killed: {killed.text[-900:]}"
-    run = play(site, "rotate_ca", *options)
+    interrupt(site, "rotate_ca", Point("the shut-out", r"TASK \[Load balancers"), *options)
+    if (status := old.status(site.admin, "/api/v1/secrets")) != 403:
+        return f"the leaked certificate gets {status}"
+    run = site.play("rotate_ca", *options)
     groups = site.kubectl("get", "clusterrolebinding", "kubeadm:cluster-admins", "-o", "jsonpath={.subjects[*].name}")
     problem = problem_of(run) or expect(old, 401) or no_remains(site)
     problem = problem or ("" if groups == "kubeadm:cluster-admins" else f"the binding has {groups}")
@@ -272,7 +265,7 @@ def leak(site: Site) -> str:
 def to_own_cas(site: Site) -> str:
     company = own_ca.company_of(site)
     own_ca.supply(site, company.variables())
-    problem = refused(play(site, "site"), "rotate_ca") or rotate(site, "-e", "rotate_token_secrets=true")
+    problem = refused(site.play("site"), "rotate_ca") or rotate(site, "-e", "rotate_token_secrets=true")
     problem = problem or rotate(site, *DROP) or dropped(site)
     is_installed = same_ca(site.on(site.admin, "cat", f"{PKI}/ca.crt"), company.cluster.cert)
     return problem or ("" if is_installed else "ca.crt is not the company's CA")

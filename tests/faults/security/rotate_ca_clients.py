@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 import ssl
 from collections import Counter
 from dataclasses import dataclass
@@ -47,11 +46,6 @@ TOKEN_SECRET = {
 }
 
 
-def apply(site: Site, obj: object) -> None:
-    script = 'printf %s "$1" | kubectl --kubeconfig /etc/kubernetes/admin.conf apply -f -'
-    site.on(site.admin, "sh", "-c", script, "x", json.dumps(obj))
-
-
 def start_pod(site: Site) -> None:
     paths = {"usr": "/usr", "lib": "/lib", "lib64": "/lib64"}
     container = {
@@ -68,7 +62,7 @@ def start_pod(site: Site) -> None:
     if not site.kubectl("get", "nodes", "-l", f"!{CONTROL_PLANE}", "-o", "name").strip():
         spec["tolerations"] = [{"key": CONTROL_PLANE, "operator": "Exists"}]
     site.kubectl("delete", "pod", POD, "--ignore-not-found")
-    apply(site, {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": POD}, "spec": spec})
+    site.apply({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": POD}, "spec": spec})
     site.kubectl("wait", "--for=condition=Ready", f"pod/{POD}", "--timeout=180s")
 
 

@@ -16,11 +16,11 @@ from functools import partial
 
 from bench.probing import RATE
 from lab.errors import LabError
-from lab.podman import exec_argv
-from lab.shell import output
 from tests.e2e.support import Site
-from tests.faults.support.killing import Point, kill_at
+from tests.faults.support.cases import install
+from tests.faults.support.killing import Point, interrupt
 from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.objects import api_object
 from tests.faults.support.prober import probed
 from tests.faults.support.steps import problem_of
 
@@ -50,16 +50,10 @@ class RotationCampaign:
 
     def build(self) -> str:
         """Install a cluster with Secrets."""
-        self.site.cluster.recreate()
-        problem = problem_of(self.site.play("site.yml"), unchanged=False)
-        if not problem:
-            items = [
-                {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": f"kept-{n}"}, "stringData": {"n": str(n)}}
-                for n in range(SECRETS)
-            ]
-            script = 'printf %s "$1" | kubectl --kubeconfig /etc/kubernetes/admin.conf create -f -'
-            text = json.dumps({"apiVersion": "v1", "kind": "List", "items": items})
-            output(exec_argv(self.site.settings, "cp2", ["sh", "-c", script, "x", text]))
+        if not (problem := install(self.site)):
+            self.site.apply(
+                *(api_object("v1", "Secret", f"kept-{n}", stringData={"n": str(n)}) for n in range(SECRETS))
+            )
         return problem
 
     def stored(self) -> Counter[str]:
@@ -119,8 +113,7 @@ class RotationCampaign:
 
     def kill(self, point: Point) -> str:
         """Kill the rotation at this point. The API servers that run afterwards must read all Secrets."""
-        if not kill_at(self.site, ROTATE, point).reached:
-            return "the run ended before this point, so nothing was tested"
+        interrupt(self.site, ROTATE, point)
         time.sleep(5)
         return self.unreadable()
 

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Collection
 from typing import NamedTuple
 
@@ -14,11 +13,11 @@ from lab.podman import exec_argv
 from lab.shell import parallel, run, wait_for
 from tests.e2e.observer import ADMIN_CONF
 from tests.faults.addons.addons import SECONDS
-from tests.faults.addons.addons_apps import Object, api_object
 from tests.faults.install.reset import ResetCampaign
 from tests.faults.nodes.losses import ADD, REPLACE, LossCampaign
 from tests.faults.supplied.supplied_cluster import CALICO, SuppliedCluster
 from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.objects import Object, api_object, pod_controller
 from tests.faults.support.steps import Passed, problem_of
 from tests.faults.upgrade.upgrades import UPGRADE
 from tests.lanes import KUBE_VERSION
@@ -44,12 +43,9 @@ class Pod(NamedTuple):
 def daemon_set(name: str, image: str, *args: str) -> Object:
     """One pod on each worker."""
     pod = {"containers": [{"name": name, "image": image, "args": args}], "terminationGracePeriodSeconds": 1}
-    spec = {
-        "selector": {"matchLabels": {"app": name}},
-        "updateStrategy": {"rollingUpdate": {"maxUnavailable": "100%"}},
-        "template": {"metadata": {"labels": {"app": name}}, "spec": pod},
-    }
-    return api_object("apps/v1", "DaemonSet", name, NAMESPACE, spec=spec)
+    return pod_controller(
+        "DaemonSet", name, pod, NAMESPACE, updateStrategy={"rollingUpdate": {"maxUnavailable": "100%"}}
+    )
 
 
 def policy(allowed: Collection[str]) -> Object:
@@ -66,7 +62,7 @@ class CalicoSteps:
     def deploy(self) -> None:
         """Run the servers and clients, with a policy that allows only the friends."""
         image, service = self.cluster.image, {"selector": {"app": SERVER}, "ports": [{"port": PORT}]}
-        self.cluster.apply(
+        self.cluster.site.apply(
             api_object("v1", "Namespace", NAMESPACE),
             api_object("v1", "Service", SERVER, NAMESPACE, spec=service),
             policy([FRIEND]),
@@ -76,7 +72,7 @@ class CalicoSteps:
         self.site.kubectl("-n", NAMESPACE, "rollout", "status", "daemonsets", f"--timeout={SECONDS:.0f}s")
 
     def pods(self) -> list[Pod]:
-        items = json.loads(self.site.kubectl("-n", NAMESPACE, "get", "pods", "-o", "json"))["items"]
+        items = self.site.get("-n", NAMESPACE, "pods")["items"]
         return [
             Pod(pod["metadata"]["name"], pod["metadata"]["labels"]["app"], pod["spec"]["nodeName"], address)
             for pod in items
@@ -129,7 +125,7 @@ class CalicoSteps:
         if problem := self.admits(*CLIENTS):
             return f"without a policy: {problem}"
         for allowed in ((), (FRIEND,)):
-            self.cluster.apply(policy(allowed))
+            self.cluster.site.apply(policy(allowed))
             if problem := self.admits(*allowed):
                 return f"with a policy for {list(allowed)}: {problem}"
         remote = next(pod.address for pod in self.pods() if pod.node != WORKER)

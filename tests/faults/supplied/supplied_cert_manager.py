@@ -22,6 +22,7 @@ from tests.faults.addons.addons import STORE
 from tests.faults.supplied.acme_server import LIFETIME_SECONDS, AcmeServer
 from tests.faults.supplied.supplied_cluster import SuppliedCluster
 from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.objects import Object, api_object
 from tests.faults.support.steps import Passed, problem_of, refused
 
 NAME = "cert-manager"
@@ -39,7 +40,7 @@ class Served:
     expires: int
 
 
-def application(image: str) -> list[apps.Object]:
+def application(image: str) -> list[Object]:
     """The manual's application, with a temporary directory instead of its claim."""
     objects = [obj for obj in apps.file_store(image, ACME_HOST) if obj["kind"] != "PersistentVolumeClaim"]
     (deployment,) = (obj for obj in objects if obj["kind"] == "Deployment")
@@ -47,11 +48,11 @@ def application(image: str) -> list[apps.Object]:
     return objects
 
 
-def annotated(obj: apps.Object, annotations: dict[str, str]) -> apps.Object:
+def annotated(obj: Object, annotations: dict[str, str]) -> Object:
     return {**obj, "metadata": {**obj["metadata"], "annotations": annotations}}
 
 
-def ca_ingress() -> list[apps.Object]:
+def ca_ingress() -> list[Object]:
     """A CA issuer with a self-signed root, and a second Ingress for the application that uses it."""
     root = {"isCA": True, "commonName": "Lab CA", "secretName": "ca", "issuerRef": {"name": "self-signed"}}
     backend = {"service": {"name": STORE, "port": {"number": 8080}}}
@@ -62,21 +63,21 @@ def ca_ingress() -> list[apps.Object]:
         ],
     }
     return [
-        apps.api_object(API, "Issuer", "self-signed", STORE, spec={"selfSigned": {}}),
-        apps.api_object(API, "Certificate", "ca", STORE, spec=root),
-        apps.api_object(API, "Issuer", "ca", STORE, spec={"ca": {"secretName": "ca"}}),
-        annotated(apps.api_object("networking.k8s.io/v1", "Ingress", "internal", STORE, spec=spec), FROM_CA),
+        api_object(API, "Issuer", "self-signed", STORE, spec={"selfSigned": {}}),
+        api_object(API, "Certificate", "ca", STORE, spec=root),
+        api_object(API, "Issuer", "ca", STORE, spec={"ca": {"secretName": "ca"}}),
+        annotated(api_object("networking.k8s.io/v1", "Ingress", "internal", STORE, spec=spec), FROM_CA),
     ]
 
 
-def acme_gateway() -> list[apps.Object]:
+def acme_gateway() -> list[Object]:
     """A Gateway with a certificate from the ACME issuer, and a route to the application."""
     tls = {"certificateRefs": [{"name": "gateway-tls"}]}
     listener = {"name": "https", "protocol": "HTTPS", "port": 443, "hostname": GATEWAY_HOST, "tls": tls}
     route = apps.route(STORE, GATEWAY_HOST)
     route["spec"]["parentRefs"] = [{"name": STORE}]
     spec = {"gatewayClassName": "traefik", "listeners": [listener]}
-    gateway = apps.api_object(route["apiVersion"], "Gateway", STORE, STORE, spec=spec)
+    gateway = api_object(route["apiVersion"], "Gateway", STORE, STORE, spec=spec)
     return [annotated(gateway, {"cert-manager.io/cluster-issuer": "acme"}), route]
 
 
@@ -118,7 +119,7 @@ class Certificates:
         return path
 
     def deploy(self) -> None:
-        self.cluster.apply(*application(self.cluster.image), *ca_ingress())
+        self.cluster.site.apply(*application(self.cluster.image), *ca_ingress())
 
     def responds(self, host: str, root: Callable[[], Path], other_root: Callable[[], Path]) -> str:
         """The application must respond to a client that trusts only `root`, and to none that trusts only the other."""
@@ -154,7 +155,7 @@ class Certificates:
     def gateway(self) -> str:
         if problem := self.cluster.install(["gateway-api"]):
             return problem
-        self.cluster.apply(*application(self.cluster.image), *acme_gateway())
+        self.cluster.site.apply(*application(self.cluster.image), *acme_gateway())
         return self.from_acme(GATEWAY_HOST)
 
     def unchanged(self) -> str:

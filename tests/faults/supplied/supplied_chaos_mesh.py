@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from functools import partial
 
-from tests.faults.addons.addons_apps import api_object
 from tests.faults.supplied.supplied_cluster import SuppliedCluster
 from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.objects import api_object
 
 ADDON, TARGET, BYSTANDER, POD = "chaos-mesh", "chaos-target", "chaos-bystander", "sleeper"
 
@@ -21,7 +21,7 @@ def pod_kill(cluster: SuppliedCluster) -> str:
         cluster.run_pod(namespace, POD, {"image": cluster.image, "args": ["pause"]})
     cluster.site.kubectl("annotate", "namespace", TARGET, "chaos-mesh.org/inject=enabled")
     spec = {"action": "pod-kill", "mode": "all", "selector": {"namespaces": namespaces}}
-    cluster.apply(api_object("chaos-mesh.org/v1alpha1", "PodChaos", "kill", TARGET, spec=spec))
+    cluster.site.apply(api_object("chaos-mesh.org/v1alpha1", "PodChaos", "kill", TARGET, spec=spec))
     injected = '.status.conditions[?(@.type=="AllInjected")].status'
     cluster.wait("The experiment", lambda: cluster.field(TARGET, "podchaos/kill", injected) == "True")
     survivors = [namespace for namespace in namespaces if cluster.field(namespace, f"pod/{POD}", ".metadata.name")]

@@ -14,7 +14,7 @@ from typing import Any
 from lab import addon_files, addons, inventory, nodes
 from tests.e2e.support import Site
 from tests.faults.addons.addons import AddonCampaign
-from tests.faults.addons.addons_apps import Object, api_object
+from tests.faults.support.objects import Object, api_object
 from tests.faults.support.steps import problem_of
 from tests.lanes import KUBE_VERSION
 
@@ -107,8 +107,8 @@ class SuppliedCluster(AddonCampaign):
 
     def run_pod(self, namespace: str, name: str, container: Object, **spec: Any) -> None:
         """Create a pod with one container that never restarts, and wait until it has started."""
-        self.apply(api_object("v1", "Namespace", namespace))
+        self.site.apply(api_object("v1", "Namespace", namespace))
         self.wait("The ServiceAccount", lambda: self.field(namespace, "sa/default", ".metadata.name"))
         spec |= {"containers": [{"name": name, **container}], "restartPolicy": "Never"}
-        self.apply(api_object("v1", "Pod", name, namespace, spec={**spec, "terminationGracePeriodSeconds": 1}))
+        self.site.apply(api_object("v1", "Pod", name, namespace, spec={**spec, "terminationGracePeriodSeconds": 1}))
         self.wait(f"The pod {name}", lambda: self.field(namespace, f"pod/{name}", ".status.phase") != "Pending")

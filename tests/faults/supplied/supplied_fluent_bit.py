@@ -17,9 +17,9 @@ import yaml
 
 from lab.opensearch import OpenSearch
 from lab.settings import CHECKOUT
-from tests.faults.addons import addons_apps as apps
 from tests.faults.supplied.supplied_cluster import SuppliedCluster
 from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.objects import api_object
 from tests.faults.support.steps import Passed
 
 ADDON = "fluent-bit"
@@ -54,9 +54,9 @@ class FluentBitSteps:
         name = f"{purpose}-{int(time.time())}"
         args = ["logs-generator", f"--log-lines-total={lines}", f"--run-duration={seconds}s"]
         spec = {"restartPolicy": "Never", "containers": [{"name": "writer", "image": self.cluster.image, "args": args}]}
-        pod = apps.api_object("v1", "Pod", name, NAMESPACE, spec=spec)
+        pod = api_object("v1", "Pod", name, NAMESPACE, spec=spec)
         pod["metadata"] |= metadata
-        self.cluster.apply(apps.api_object("v1", "Namespace", NAMESPACE), pod)
+        self.cluster.site.apply(api_object("v1", "Namespace", NAMESPACE), pod)
         return name
 
     def arrived(self, fields: Mapping[str, str]) -> dict[str, Any]:

@@ -10,11 +10,11 @@ from collections.abc import Callable
 from functools import partial
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi
-from tests.faults.addons import addons_apps as apps
 from tests.faults.addons import addons_availability as availability
 from tests.faults.addons.addons import DENIAL
 from tests.faults.supplied.supplied_cluster import SuppliedCluster
 from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.objects import Object, api_object
 from tests.faults.support.steps import Failed, Passed, problem_of, refused
 
 NAME, POLICY, EXEMPT = "kyverno", "no-privileged-pods", "kyverno-exempt"
@@ -23,7 +23,7 @@ RESOURCE_WEBHOOK = "validatingwebhookconfiguration/kyverno-resource-validating-w
 PROBE_PAUSE = 0.2
 
 
-def pod_policy(expression: str) -> apps.Object:
+def pod_policy(expression: str) -> Object:
     """It does not set failurePolicy, so it fails closed."""
     pods = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE", "UPDATE"], "resources": ["pods"]}
     spec = {
@@ -31,13 +31,13 @@ def pod_policy(expression: str) -> apps.Object:
         "matchConstraints": {"resourceRules": [pods]},
         "validations": [{"expression": expression, "message": f"containers {DENIAL}"}],
     }
-    return apps.api_object("policies.kyverno.io/v1", "ValidatingPolicy", POLICY, spec=spec)
+    return api_object("policies.kyverno.io/v1", "ValidatingPolicy", POLICY, spec=spec)
 
 
 def submit_privileged_pod(api: KubeApi, image: str) -> str:
     """The outcome of a dry run: denied by the policy, admitted, or rejected for another reason."""
     container = {"name": "policy", "image": image, "securityContext": {"privileged": True}}
-    pod = apps.api_object("v1", "Pod", "policy", spec={"containers": [container]})
+    pod = api_object("v1", "Pod", "policy", spec={"containers": [container]})
     response = api.raw("POST", "/api/v1/namespaces/default/pods", pod, query={"dryRun": "All"}, retry=False)
     if response.status == 201:
         return "admitted"
@@ -55,7 +55,7 @@ class KyvernoSteps:
         """Install Kyverno if it is missing, enforce the policy, and run the step."""
         if self.cluster.records().get(NAME) != "applied" and (problem := self.install()):
             return problem
-        self.cluster.apply(pod_policy(UNPRIVILEGED))
+        self.cluster.site.apply(pod_policy(UNPRIVILEGED))
         self.cluster.wait("The policy", lambda: not self.cluster.policy())
         return step()
 
@@ -63,7 +63,7 @@ class KyvernoSteps:
         failure_policy = self.cluster.field(NAME, RESOURCE_WEBHOOK, ".webhooks[*].failurePolicy").split()
         if "Fail" not in failure_policy:
             return f"no webhook fails closed: {failure_policy}"
-        self.cluster.apply(apps.api_object("v1", "Namespace", EXEMPT))
+        self.cluster.site.apply(api_object("v1", "Namespace", EXEMPT))
         self.cluster.wait("Its ServiceAccount", partial(self.cluster.field, EXEMPT, "sa/default", ".metadata.name"))
         problem = self.cluster.denial(EXEMPT, "--privileged") or self.cluster.denial(NAME, "--privileged")
         self.site.kubectl("delete", "namespace", EXEMPT, "--wait=false")
@@ -86,7 +86,7 @@ class KyvernoSteps:
 
     def weaken_policy(self) -> None:
         """The webhook stays, so the restore both starts and ends under it."""
-        self.cluster.apply(pod_policy("true"))
+        self.cluster.site.apply(pod_policy("true"))
         self.cluster.wait("The weakened policy", lambda: not self.cluster.denial("default", "--privileged"))
 
     def remove(self) -> str:

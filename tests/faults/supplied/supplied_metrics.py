@@ -10,9 +10,9 @@ import shutil
 
 from lab.podman import inside
 from lab.shell import run
-from tests.faults.addons.addons_apps import Object, api_object
 from tests.faults.supplied.supplied_cluster import SuppliedCluster
 from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.objects import Object, api_object, autoscaled
 from tests.faults.support.steps import Passed
 from tests.promtool import program
 
@@ -46,20 +46,9 @@ def application(image: str, length: int) -> list[Object]:
         "ports": [{"containerPort": METRICS_PORT}],
         "resources": {"requests": {"cpu": "100m"}},
     }
-    labels = {"app": APP}
-    pod = {"metadata": {"labels": labels}, "spec": {"containers": [container], "terminationGracePeriodSeconds": 1}}
     metric = {"metric": {"name": METRIC}, "target": {"type": "AverageValue", "averageValue": "10"}}
-    scaler = {
-        "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": APP},
-        "maxReplicas": MAX_REPLICAS,
-        "metrics": [{"type": "Pods", "pods": metric}],
-        "behavior": {"scaleDown": {"stabilizationWindowSeconds": 0}},
-    }
-    return [
-        api_object("v1", "Namespace", APP),
-        api_object("apps/v1", "Deployment", APP, APP, spec={"selector": {"matchLabels": labels}, "template": pod}),
-        api_object("autoscaling/v2", "HorizontalPodAutoscaler", APP, APP, spec=scaler),
-    ]
+    scaled = autoscaled(APP, container, {"type": "Pods", "pods": metric}, MAX_REPLICAS, APP)
+    return [api_object("v1", "Namespace", APP), *scaled]
 
 
 class MetricsSteps:
@@ -91,7 +80,7 @@ class MetricsSteps:
         targets = [
             {"targets": [f"{address}:{METRICS_PORT}"], "labels": {"namespace": name, "pod": pod["metadata"]["name"]}}
             for name in (APP, OPENCOST)
-            for pod in json.loads(self.site.kubectl("-n", name, "get", "pods", "-o", "json"))["items"]
+            for pod in self.site.get("-n", name, "pods")["items"]
             if (address := pod["status"].get("podIP"))
         ]
         self.site.on(self.site.admin, "sh", "-c", f'printf %s "$1" >{FOLDER}/pods.json', "write", json.dumps(targets))
@@ -100,11 +89,11 @@ class MetricsSteps:
         inside(self.lab, self.site.admin, f"systemctl stop {UNIT}; rm -rf {FOLDER}")
 
     def install(self, name: str, **settings: str) -> str:
-        self.cluster.apply(*application(self.cluster.image, 0))
+        self.cluster.site.apply(*application(self.cluster.image, 0))
         return self.cluster.install([name], {name: {"prometheus_url": self.start_prometheus(), **settings}})
 
     def scale(self, length: int, replicas: int) -> None:
-        self.cluster.apply(*application(self.cluster.image, length))
+        self.cluster.site.apply(*application(self.cluster.image, length))
 
         def is_scaled() -> bool:
             self.discover_pods()

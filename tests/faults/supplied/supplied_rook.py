@@ -16,9 +16,9 @@ from ansible_collections.quorum.kubeadm.plugins.plugin_utils.addons import catal
 from lab import disks, faults, inventory, nodes
 from tests.e2e.observer import ADMIN_CONF
 from tests.faults.addons.addons import SECONDS
-from tests.faults.addons.addons_apps import api_object
 from tests.faults.supplied.supplied_cluster import SuppliedCluster
 from tests.faults.support.numbered_steps import Steps
+from tests.faults.support.objects import api_object
 from tests.faults.support.steps import Passed, problem_of, refused
 
 ADDON, NAMESPACE, CLAIM = "rook-ceph", "replicated", "data"
@@ -62,7 +62,7 @@ class RookSteps:
     def create_claim(self) -> None:
         spec = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "2Gi"}}}
         claim = api_object("v1", "PersistentVolumeClaim", CLAIM, NAMESPACE, spec=spec)
-        self.cluster.apply(api_object("v1", "Namespace", NAMESPACE), claim)
+        self.cluster.site.apply(api_object("v1", "Namespace", NAMESPACE), claim)
         self.cluster.wait("The volume", lambda: self.cluster.field(NAMESPACE, f"pvc/{CLAIM}", ".spec.volumeName"))
 
     def delete_pod(self, name: str) -> None:

@@ -1,21 +1,20 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What several campaigns do: run a playbook, lose a machine, and describe what the clients saw."""
+"""What several campaigns do: install a cluster, lose a machine, and describe what the clients saw."""
 
 from __future__ import annotations
 
-import json
 import re
 import time
 from collections.abc import Sequence
-from pathlib import Path
 
 from lab import faults, nodes
 from lab import inventory as lab_inventory
 from lab.errors import LabError
-from tests.e2e.support import LOGS, Run, Site
+from tests.e2e.support import LOGS, Site
 from tests.e2e.upgrading import Watched
+from tests.faults.support.steps import problem_of
 
 BACKUPS = "/var/backups/kubernetes"
 # The delay between losing a machine and running the command, which is refused until the machine's Lease is old enough
@@ -34,14 +33,15 @@ def save_text(name: str, text: str) -> None:
     (LOGS / f"{name}.log").write_text(text, encoding="utf-8")
 
 
-def play(site: Site, playbook: str, *arguments: str, inventory: Path | None = None) -> Run:
-    """Run a playbook of the collection by its name."""
-    return site.play(f"playbooks/{playbook}.yml", *arguments, inventory=inventory)
+def install(site: Site, *arguments: str) -> str:
+    """Run `site` on fresh machines."""
+    site.cluster.recreate()
+    return problem_of(site.play("site.yml", *arguments))
 
 
 def containers(site: Site) -> dict[str, list[object]]:
     """The containers of all pods on workers, with restart count and start time."""
-    listed = json.loads(site.kubectl("get", "pods", "-A", "-o", "json"))["items"]
+    listed = site.get("pods", "-A")["items"]
     return {
         f"{pod['metadata']['namespace']}/{pod['metadata']['name']}": [
             [one["name"], one["restartCount"], one["state"].get("running", {}).get("startedAt")]

@@ -12,11 +12,13 @@ import subprocess
 import tempfile
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from typing import IO
 
 from lab.settings import CHECKOUT
-from tests.e2e.support import PLAYBOOK, Site, save_run
+from tests.e2e.support import Site, save_run
+from tests.faults.support.steps import require
 
 
 @dataclass(frozen=True)
@@ -38,24 +40,25 @@ class KilledRun:
     status: int = 0
 
 
+def start(argv: Sequence[str], env: Mapping[str, str], output: int | IO[bytes]) -> subprocess.Popen[bytes]:
+    """Start a command in a process group of its own."""
+    return subprocess.Popen(
+        argv, cwd=CHECKOUT, env=env, stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT,
+        start_new_session=True,
+    )  # fmt: skip
+
+
 def kill_at(site: Site, playbook: str, point: Point, *arguments: str, **environment: str) -> KilledRun:
     """Start the playbook and kill its process group at the point."""
-    env = {**os.environ, "PYTHONUNBUFFERED": "1", "ANSIBLE_NOCOLOR": "1", "ANSIBLE_STDOUT_CALLBACK": "default"}
-    env |= environment
-    version = ["-e", f"kube_version={site.version}"] if site.version else []
-    argv = [str(PLAYBOOK), playbook, "-i", str(site.inventory), *version, *arguments]
+    argv = site.command(playbook, *arguments)
     with tempfile.TemporaryDirectory() as sockets:
-        env["ANSIBLE_SSH_CONTROL_PATH_DIR"] = sockets
-        process = subprocess.Popen(
-            argv, cwd=CHECKOUT, env=env, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-            encoding="utf-8", start_new_session=True,
-        )  # fmt: skip
+        process = start(argv, site.environment(sockets) | environment, subprocess.PIPE)
         timer = threading.Timer(point.seconds, os.killpg, (process.pid, signal.SIGKILL))
         left, lines = point.nth, []
         if not left:
             timer.start()
         assert process.stdout is not None
-        for line in process.stdout:
+        for line in map(bytes.decode, process.stdout):
             lines.append(line)
             if left and re.match(point.line, line):
                 left -= 1
@@ -67,17 +70,17 @@ def kill_at(site: Site, playbook: str, point: Point, *arguments: str, **environm
     return KilledRun(process.returncode == -signal.SIGKILL, "".join(lines), process.returncode)
 
 
+def interrupt(site: Site, playbook: str, point: Point, *arguments: str) -> None:
+    """Like `kill_at`, but the step fails if the run ends first."""
+    run = kill_at(site, playbook, point, *arguments)
+    require(run.reached, f"the run ended before it was killed ({point.name}): {run.text[-900:]}")
+
+
 def kill_when(site: Site, playbook: str, reached: Callable[[], bool]) -> KilledRun:
     """Start the playbook and kill its process group once `reached` is true. This can stop it inside a task."""
-    argv = [str(PLAYBOOK), playbook, "-i", str(site.inventory), "-e", f"kube_version={site.version}"]
-    with tempfile.TemporaryDirectory() as sockets, tempfile.TemporaryFile("w+", encoding="utf-8") as log:
-        env = {**os.environ, "PYTHONUNBUFFERED": "1", "ANSIBLE_NOCOLOR": "1", "ANSIBLE_SSH_CONTROL_PATH_DIR": sockets}
-        if site.programs:
-            env["PATH"] = f"{site.programs}:{env['PATH']}"
-        process = subprocess.Popen(
-            argv, cwd=CHECKOUT, env=env, stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT,
-            start_new_session=True,
-        )  # fmt: skip
+    argv = site.command(playbook)
+    with tempfile.TemporaryDirectory() as sockets, tempfile.TemporaryFile() as log:
+        process = start(argv, site.environment(sockets), log)
         try:
             while process.poll() is None and not reached():
                 time.sleep(1)
@@ -86,6 +89,6 @@ def kill_when(site: Site, playbook: str, reached: Callable[[], bool]) -> KilledR
                 os.killpg(process.pid, signal.SIGKILL)
             process.wait()
         log.seek(0)
-        text = log.read()
+        text = log.read().decode()
     save_run(argv, text)
     return KilledRun(process.returncode == -signal.SIGKILL, text)

@@ -21,10 +21,10 @@ from typing import TextIO
 from lab import faults
 from lab.errors import LabError
 from lab.podman import exec_argv
-from lab.settings import CHECKOUT
 from lab.shell import run, wait_for
-from tests.e2e.support import PLAYBOOK, Run, Site
+from tests.e2e.support import Run, Site
 from tests.faults.support.cut_points import CutPoint
+from tests.faults.support.killing import start
 
 POLL_SECONDS = 0.02
 WATCHING = "watching"
@@ -84,10 +84,7 @@ class Tail:
 def _started(argv: Sequence[str], path: Path, env: dict[str, str]) -> Iterator[tuple[subprocess.Popen[bytes], Tail]]:
     """The output goes to a file, because a pipe would stay open for as long as any detached child lives."""
     with path.open("wb") as sink, path.open(encoding="utf-8", errors="replace") as source:
-        process = subprocess.Popen(
-            argv, cwd=CHECKOUT, env=os.environ | env, stdin=subprocess.DEVNULL, stdout=sink, stderr=subprocess.STDOUT,
-            start_new_session=True,
-        )  # fmt: skip
+        process = start(argv, os.environ | env, sink)
         try:
             yield process, Tail(source)
         finally:
@@ -145,12 +142,8 @@ def play(
     log.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as folder, log.open("a", encoding="utf-8", buffering=1) as stream:
         output, report = Path(folder, "output"), Path(folder, "verify.json")
-        variables = [f"kube_version={site.version}", *options, f"verify_output_file={report}"]
-        variables += [json.dumps(site.variables)] if site.variables else []
-        argv = [str(PLAYBOOK), f"playbooks/{playbook}.yml", "-i", str(site.inventory), *arguments]
-        argv += [word for variable in variables for word in ("-e", variable)]
-        env = {"PYTHONUNBUFFERED": "1", "ANSIBLE_NOCOLOR": "1", "ANSIBLE_STDOUT_CALLBACK": "default"}
-        env["ANSIBLE_SSH_CONTROL_PATH_DIR"] = folder
+        words = (word for option in (*options, f"verify_output_file={report}") for word in ("-e", option))
+        argv, env = site.command(playbook, *arguments, *words), site.environment(folder)
         stream.write(f"==== {time.strftime('%H:%M:%S')} {playbook} {' '.join([*options, *arguments])} {point or ''}\n")
         with _watching(site, point, Path(folder, "paths")) as paths, _started(argv, output, env) as (process, tail):
             cause = _follow(process, tail, stream, Countdown(point) if point else None, paths, 60 * site.minutes)

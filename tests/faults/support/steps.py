@@ -9,6 +9,8 @@ import re
 from collections.abc import Callable, Iterable
 from typing import Self
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
+from lab.errors import LabError
 from tests.e2e.support import Run
 
 StepAction = Callable[[], str]
@@ -38,6 +40,25 @@ class Failed(str):
 
 class Recoverable(Failed):
     """The problem of a step that failed but left the cluster usable, so that the next steps still run."""
+
+
+def require(condition: object, problem: str) -> None:
+    """End the step with this problem, unless the condition holds."""
+    if not condition:
+        raise LabError(problem)
+
+
+def eventually(find_problem: StepAction, seconds: float = 180) -> None:
+    """Wait until there is no problem, or end the step with the last one. A failed lab command counts as one."""
+    problem = ""
+    for _attempt in polling.attempts(seconds, 2.0):
+        try:
+            problem = find_problem()
+        except LabError as exc:
+            problem = str(exc)
+        if not problem:
+            return
+    raise LabError(f"after {seconds:g} s, {problem}")
 
 
 def outcome(problems: Iterable[str], note: str = "", *, is_recoverable: bool = False) -> str:

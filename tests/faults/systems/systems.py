@@ -27,8 +27,8 @@ from tests.faults.first_use import first_use, quick_start_campaign
 from tests.faults.first_use.first_use_controller import HOME
 from tests.faults.first_use.first_use_lab import USER
 from tests.faults.first_use.quick_start_lab import QuickStartLab, playbook
-from tests.faults.networking.proxy_lab import require
 from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.support.steps import require
 from tests.faults.systems import systems_patches as patches
 from tests.faults.systems import systems_vms
 from tests.lanes import KUBE_VERSION

@@ -17,7 +17,7 @@ from lab.releases import release
 from tests import scheduled_job
 from tests.faults.first_use.first_use_lab import ANSIBLE_WARNING
 from tests.faults.first_use.quick_start_lab import QuickStartLab, playbook
-from tests.faults.networking.proxy_lab import require
+from tests.faults.support.steps import require
 from tests.lanes import KUBE_VERSION
 
 # Each has a module in lab/go. The cluster starts with the older flannel, and with the pinned runc and etcd.

@@ -86,7 +86,7 @@ def install(site: Site) -> str:
 
 
 def play(site: Site, playbook: str, *arguments: str) -> Run:
-    return site.play(f"playbooks/{playbook}.yml", *GENTLY, *arguments)
+    return site.play(playbook, *GENTLY, *arguments)
 
 
 def stopped_at(site: Site, run: Run, name: str) -> str:

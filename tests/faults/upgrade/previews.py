@@ -13,7 +13,7 @@ from tests.e2e.upgrading import GENTLY
 from tests.faults.install.reset import CONFIRM, RESET
 from tests.faults.recovery.restore import CLUSTER
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import newest_backup
+from tests.faults.support.cases import install, newest_backup
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import problem_of
 from tests.faults.upgrade.upgrades import UPGRADE
@@ -41,9 +41,7 @@ class PreviewCampaign:
         self.site.kubectl("create", "configmap", name)
 
     def begin(self) -> str:
-        self.site.cluster.recreate()
-        problem = problem_of(self.site.play("site.yml"))
-        return problem or self.back_up()
+        return install(self.site) or self.back_up()
 
     def back_up(self) -> str:
         """Write an object, take a backup and fetch its files to the controller."""

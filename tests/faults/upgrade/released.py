@@ -24,14 +24,13 @@ from lab.shell import output
 from tests.e2e.support import Run, Site, first_errors
 from tests.e2e.upgrading import members, watched
 from tests.e2e.workload import Workload
-from tests.faults.networking.proxy_lab import require
 from tests.faults.recovery.restore import RestoreCampaign
 from tests.faults.security.rotate_ca import PKI, no_remains
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import BACKUPS, containers, lose, newest_backup, observed
 from tests.faults.support.killing import KilledRun, Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.steps import outcome, problem_of, refused
+from tests.faults.support.steps import outcome, problem_of, refused, require
 from tests.lanes import KUBE_VERSION
 
 PLANES, WORKER = ("cp1", "cp2", "cp3"), "w1"
@@ -67,7 +66,7 @@ class ReleasedCampaign:
 
     def play(self, playbook: str, *variables: str) -> Run:
         words = (word for variable in variables for word in ("-e", variable))
-        return self.site.play(f"playbooks/{playbook}.yml", *words)
+        return self.site.play(playbook, *words)
 
     def play_released(self, playbook: str, *variables: str, killed_at: Point = THE_END) -> KilledRun:
         """Run a playbook of the release, which cannot load anything from this checkout."""
@@ -95,7 +94,7 @@ class ReleasedCampaign:
         site.cluster.recreate()
         directory = {"kube_bundle_dir": "/srv/bundles/{{ kube_version }}" + BUNDLE_SUFFIX}
         inventory.write_variables(site.inventory / "bundle.json", directory)
-        self.play_released("site")
+        self.play_released("site", f"kube_version={VERSION}")
         self.workload.start(release(VERSION).test_image)
         return ""
 

@@ -203,7 +203,7 @@ class OwnKernel:
         self.cluster.power_on()
         if problem := self.play("startup"):
             return problem
-        status = json.loads(self.site.kubectl("get", "pod", POD, "-o", "json"))["status"]
+        status = self.site.get("pod", POD)["status"]
         if problem := shutdown_problem(status):
             return problem
         self.site.kubectl("delete", "pod", POD, "--wait=false")

@@ -12,7 +12,6 @@ The campaign can use a running lab, and can resume at any step:
 
 from __future__ import annotations
 
-import json
 import shutil
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
@@ -102,7 +101,7 @@ class VmCampaign:
         ]
 
     def play(self, playbook: str, *arguments: str) -> str:
-        return problem_of(self.site.play(f"playbooks/{playbook}.yml", *arguments))
+        return problem_of(self.site.play(playbook, *arguments))
 
     def shell(self, script: str) -> str:
         return self.site.on(NODE, "sh", "-c", script)
@@ -111,7 +110,7 @@ class VmCampaign:
         return dict(line.split("=", 1) for line in self.shell(FACTS_SCRIPT).splitlines())
 
     def nodes(self) -> dict[str, dict[str, Any]]:
-        listed = json.loads(self.site.kubectl("get", "nodes", "-o", "json"))["items"]
+        listed = self.site.get("nodes")["items"]
         return {node["metadata"]["name"]: node for node in listed}
 
     def leftovers(self) -> str:

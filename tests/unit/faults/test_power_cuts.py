@@ -82,7 +82,7 @@ def test_a_run_is_cut_at_a_new_file_and_not_at_an_old_one(tmp_path: Path, monkey
     playbook.write_text(f"#!/bin/sh\necho started\nsleep 0.3\n{worker} &\ntouch {tmp_path}/new.key\nsleep 0.5\n")
     playbook.chmod(0o755)
     (tmp_path / "old.crt").touch()
-    monkeypatch.setattr(logged_run, "PLAYBOOK", playbook)
+    monkeypatch.setattr("tests.e2e.support.PLAYBOOK", playbook)
     monkeypatch.setattr(logged_run, "exec_argv", lambda _settings, _node, command: [sys.executable, *command[1:]])
     monkeypatch.setattr(logged_run.faults, "kill", lambda _settings, names: cuts.append(names))
     site, log = Site(settings.load({}), ["cp1"], tmp_path), tmp_path / "log"

@@ -18,8 +18,8 @@ from tests.faults.first_use import quick_start_campaign as campaign
 from tests.faults.first_use import quick_start_recovery as recovery
 from tests.faults.first_use.first_use_runbooks import commands
 from tests.faults.first_use.quick_start_lab import QuickStartLab, playbook, with_hosts
-from tests.faults.networking.proxy_lab import require
 from tests.faults.support import logged_campaign, numbered_steps
+from tests.faults.support.steps import require
 from tests.lanes import KUBE_VERSION
 
 
