@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import contextlib
-from pathlib import Path
 
 import pytest
 
@@ -25,7 +24,7 @@ from tests.faults.support.steps import Failed, Passed, Recoverable
         (Failed("no quorum", "3 rebooted"), 2.0, [], Failed, "no quorum; the API's longest gap is 2.0 s"),
     ],
 )
-def test_a_gap_or_a_lost_write_fails_the_step(monkeypatch, tmp_path: Path, result, gap, lost, verdict, problem) -> None:
+def test_a_gap_or_a_lost_write_fails_the_step(monkeypatch, tmp_path, result, gap, lost, verdict, problem):
     seen = {"longest_gap": gap, "ledger": {"problems": lost, "acknowledged": 9}}
     monkeypatch.setattr(prober, "probing", lambda *_arguments: contextlib.nullcontext())
     monkeypatch.setattr(prober, "report", lambda _out: seen)
