@@ -23,6 +23,7 @@ from lab.settings import CHECKOUT
 from lab.shell import output
 from tests.e2e.support import Run, Site, first_errors
 from tests.e2e.upgrading import members, watched
+from tests.e2e.workload import NAME as WORKLOAD
 from tests.e2e.workload import Workload
 from tests.faults.recovery.restore import RestoreCampaign
 from tests.faults.security.rotate_ca import PKI, no_remains
@@ -40,7 +41,7 @@ RELEASE, FLANNEL = "b1c059dc", "0.28.4"
 # Older than the default, as it would be after updating the collection.
 VERSION = RELINKED
 BUNDLE_SUFFIX = f"-{RELEASE}"
-# The changelog's upgrade step for a bundle of that release.
+# The changelog's step for restoring a cluster with a bundle of that release.
 OLD_BUNDLE = f"kube_flannel_version={FLANNEL}"
 # After a reload, the old HAProxy process keeps its connections for a minute.
 RELOAD_SECONDS = 70
@@ -177,14 +178,12 @@ class ReleasedCampaign:
 
     def finish_upgrade(self) -> str:
         target = f"kube_version={KUBE_VERSION}"
+        # With a budget, the only worker could never be drained.
+        self.site.kubectl("delete", "poddisruptionbudget", WORKLOAD, "--ignore-not-found")
         self.play_released("upgrade", target, killed_at=UPGRADING)
         require(set(self.versions()) == {VERSION, KUBE_VERSION}, f"the upgrade is not half done: {self.versions()}")
         self.site.version = KUBE_VERSION
-        return (
-            refused(self.play("upgrade", target), "kube_flannel_version")
-            or problem_of(self.play("upgrade", target, OLD_BUNDLE))
-            or self.other_versions(KUBE_VERSION)
-        )
+        return problem_of(self.play("upgrade", target)) or self.other_versions(KUBE_VERSION)
 
     def finish_rotation(self) -> str:
         def authorities() -> list[str]:
