@@ -178,7 +178,7 @@ def test_skipping_is_reported_and_a_wrong_name_is_refused(rook: Rook) -> None:
     skipped = rook.check(skip=["rook-ceph"])
     assert (skipped["gated"], skipped["closed"]) == ([], [])
     assert [one["found"] for one in skipped["findings"]] == ["drains do not wait for add-on rook-ceph"]
-    assert skipped["installed"][0]["kubernetes"]["tested"] == FILE["kubernetes"]["tested"]
+    assert skipped["installed"][0]["kubernetes"]["newest"] == FILE["kubernetes"]["newest"]
     with pytest.raises(InputError, match=r"addon_gates_skip.*rook\b.*rook-ceph"):
         rook.check(skip=["rook"])
 

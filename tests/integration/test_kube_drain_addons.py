@@ -144,7 +144,8 @@ def test_an_admission_policy_is_found_by_the_check(
 
 
 def test_a_webhook_that_blocks_its_own_pods_is_named_and_its_bypass_works(node: DrainTestNode) -> None:
-    # Without endpoints the API server cannot call it, as after a cold start.
+    # The Service has no address and no port, so the API server cannot call it, as after a cold start.
+    node.api.create(node.of("services"), {"metadata": {"name": "guard"}, "spec": {"clusterIP": "None"}})
     hook = webhook(node, "pods", {"service": {"namespace": node.namespace, "name": "guard"}})
     pod = {"metadata": {"name": "guard"}, "spec": {"containers": [{"name": "c", "image": "example.org/x"}]}}
 
