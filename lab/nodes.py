@@ -180,11 +180,11 @@ def down(settings: Settings) -> None:
     network.remove(settings)
 
 
-def power_on(settings: Settings, names: Sequence[str]) -> None:
-    """Start nodes that were killed. Their disks are unchanged."""
+def power_on(settings: Settings, names: Sequence[str], *, wait: bool = True) -> None:
+    """Start nodes that were killed. Their disks are unchanged. Waiting needs SSH at their own addresses."""
     parallel(lambda name: run(["podman", "start", settings.container(name)]), names)
     allow_reboots(settings, names)
-    for name in names:
+    for name in names if wait else ():
         if settings.is_vm(name):
             wait_for_vm(settings, name)
         else:

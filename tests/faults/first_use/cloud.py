@@ -22,7 +22,7 @@ from tests.faults.first_use import cloud_kubelets, cloud_vms
 from tests.faults.first_use.cloud_stranger import CLOSED, NODE, PUBLISHED, unless_reaches
 from tests.faults.support import numbered_steps
 from tests.faults.support.numbered_steps import NumberedStep
-from tests.faults.support.steps import Passed, problem_of
+from tests.faults.support.steps import Passed, eventually, problem_of
 from tests.lanes import KUBE_VERSION
 
 GATEWAY, PLANES, WORKER, NEW_PLANE = "lb1", quick_start.MACHINES, "w1", "cp4"
@@ -206,7 +206,9 @@ class CloudCampaign:
             return problem
         faults.kill(self.settings, [WORKER])
         run = self.play("replace_node", "-e", f"nodes=cp3 replacement={NEW_PLANE}")
-        faults.start(self.settings, [WORKER])
+        # Behind NAT, the worker's own address does not respond to this machine.
+        nodes.power_on(self.settings, [WORKER], wait=False)
+        eventually(lambda: lacks(self.site.on(WORKER, "ss", "-Hltn"), ":22 "))
         if problem := problem_of(run):
             return problem
         hosts = self.site.inventory / "hosts.yml"
