@@ -17,7 +17,7 @@ from . import daemon_sets
 from . import drain_plan as drain
 from .client import KubeApi, node_path
 from .drain_addresses import exclude_patch, include_patch, plan_move, wait_for_move
-from .drain_obstacles import blocked_eviction, known_obstacles, still_terminating, undeletable
+from .drain_obstacles import blocked_eviction, known_obstacles, still_terminating, stranded, undeletable
 from .drain_plan import BlockedPod, DrainError, NodePods, Pod
 from .drain_policy import Action, DrainOptions
 from .eviction import DrainContext, NodeEviction, delete_pod, evict_pod
@@ -105,10 +105,10 @@ def move_addresses(api: KubeApi, node: Object, clock: Clock) -> tuple[list[str],
     if not move.exclude or not patch_node(api, name, exclude_patch)[1]:
         return [], list(move.stranded)
     # The other nodes of a batch are excluded at the same time, so check again that one is left.
-    stranded = [] if api.dry_run else list(plan_move(api, node).stranded) or wait_for_move(api, name, move, clock)
-    if stranded:
+    kept = [] if api.dry_run else list(plan_move(api, node).stranded) or wait_for_move(api, name, move, clock)
+    if kept:
         patch_node(api, name, include_patch)
-        return [], stranded
+        return [], kept
     return [f"exclude {name} from load balancers"], []
 
 
@@ -164,12 +164,13 @@ def uncordon_after_failure(api: KubeApi, node: str, error: KubeadmError) -> bool
 
 
 def find_blocked(api: KubeApi, names: Sequence[str], options: DrainOptions) -> list[BlockedPod]:
-    """List the pods on these nodes that cannot be evicted right now. The client must be in dry-run mode."""
+    """List the pods that would block a drain of these nodes now. The client must be in dry-run mode."""
     if not api.dry_run:
         raise AssertionError("checking with this client would evict and delete pods")
     for name in names:
         get_node(api, name)
     context, rows = DrainContext.read(api), []
+    nodes = api.list(node_path()) if context.budgets else []
     for name in names:
         pods = context.pods_of(api, name)
         refused = _refused_up_front(name, pods, context, options)
@@ -177,6 +178,10 @@ def find_blocked(api: KubeApi, names: Sequence[str], options: DrainOptions) -> l
         for pod in pods.moving(options.unmanaged):
             if all(row.pod != pod.title for row in refused):
                 rows += _try_eviction(api, name, pod, context, options)
+        reported = {row.pod for row in rows}
+        passed = [pod for pod in pods.moving(options.unmanaged) if pod.title not in reported]
+        others = [node for node in nodes if node["metadata"]["name"] != name]
+        rows += stranded(name, passed, context.budgets, others, options)
         stuck = [pod for pod in pods.terminating if pod.deletion_timestamp < format_time(api.now() - STUCK_AFTER)]
         rows += [still_terminating(name, pod) for pod in stuck]
     return rows

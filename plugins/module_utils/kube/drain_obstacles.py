@@ -6,8 +6,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
+from typing import Any
 
 from ..common.next_steps import CONTROLLER, OR, RUN_THIS_AGAIN, NextStep, Rerun, Shell, Wait, alternatives_of
 from . import drain_policy as policy
@@ -29,6 +30,28 @@ def known_obstacles(node: str, pods: NodePods, budgets: Sequence[Budget], option
         if pod.phase != "Pending" and sum(budget.covers(pod) for budget in budgets) > 1:
             rows.append(blocked_eviction(node, pod, budgets, SEVERAL_BUDGETS_MESSAGE, options))
     return rows
+
+
+def stranded(
+    node: str,
+    pods: Sequence[Pod],
+    budgets: Sequence[Budget],
+    others: Sequence[Mapping[str, Any]],
+    options: DrainOptions,
+) -> Iterator[BlockedPod]:
+    """Report pods whose budget will run out, because no other node can run the replacements of the first ones.
+
+    Each of these evictions passes a dry run. An operator may change its budget once the node is cordoned.
+    """
+    for budget in budgets:
+        covered = [pod for pod in pods if pod.ready and budget.covers(pod) and not storage_operator(pod, [budget])]
+        stuck = [pod for pod in covered if not (pod.tolerates_cordon or any(map(pod.may_move_to, others)))]
+        if budget.owner_groups or not 0 < budget.allowed < len(stuck):
+            continue
+        found = f"PDB {budget.title} {budget.numbers}; {len(stuck)} are on {node}, and no other node can run them"
+        step = f"Add or uncordon a worker, or let PDB {budget.title} allow {len(stuck)} disruptions"
+        row = BlockedPod(node, stuck[budget.allowed].title, budget.title, found, step)
+        yield _with_options(row, options, suggest_force=True)
 
 
 def blocked_unmanaged(node: str, pod: Pod, options: DrainOptions) -> BlockedPod:

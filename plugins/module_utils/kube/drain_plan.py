@@ -21,6 +21,8 @@ CORDON_ANNOTATION = "quorum.kubeadm/cordoned"
 # verify puts this label on its probe pods.
 PROBE_LABEL = "quorum.kubeadm/verify"
 UNSCHEDULABLE_TAINT = "node.kubernetes.io/unschedulable"
+# Kubernetes sets and removes the taints with this prefix itself.
+CONDITION_TAINTS = "node.kubernetes.io/"
 MIRROR_ANNOTATION = "kubernetes.io/config.mirror"
 DEFAULT_GRACE = 30.0
 PODS_SHOWN = 10
@@ -43,7 +45,7 @@ class Pod:
     terminating: bool = False
     ready: bool = True
     grace: float = DEFAULT_GRACE
-    tolerates_cordon: bool = False
+    tolerations: tuple[Mapping[str, Any], ...] = ()
     finalizers: tuple[str, ...] = ()
     # The time at which a terminating pod's grace period expires, in the API's format.
     deletion_timestamp: str = ""
@@ -56,6 +58,22 @@ class Pod:
     def finished(self) -> bool:
         """Whether its containers have exited and will not be restarted."""
         return self.phase in FINISHED_PHASES
+
+    @property
+    def tolerates_cordon(self) -> bool:
+        return self.tolerates({"key": UNSCHEDULABLE_TAINT, "effect": "NoSchedule"})
+
+    def tolerates(self, taint: Mapping[str, Any]) -> bool:
+        return any(_matches(toleration, taint) for toleration in self.tolerations)
+
+    def may_move_to(self, node: Mapping[str, Any]) -> bool:
+        """False only if an administrator's cordon or taint keeps it off the node. Outages and our cordons end."""
+        if is_cordoned(node) and not is_cordon_owned(node) and not self.tolerates_cordon:
+            return False
+        return all(
+            taint["effect"] == "PreferNoSchedule" or taint["key"].startswith(CONDITION_TAINTS) or self.tolerates(taint)
+            for taint in (node.get("spec") or {}).get("taints") or []
+        )
 
     @staticmethod
     def parse(raw: Mapping[str, Any]) -> Pod:
@@ -77,16 +95,18 @@ class Pod:
             terminating=bool(meta.get("deletionTimestamp")),
             ready=is_ready(raw),
             grace=DEFAULT_GRACE if grace is None else float(grace),
-            tolerates_cordon=any(_tolerates_cordon(entry) for entry in spec.get("tolerations") or []),
+            tolerations=tuple(spec.get("tolerations") or ()),
             finalizers=tuple(meta.get("finalizers") or ()),
             deletion_timestamp=meta.get("deletionTimestamp") or "",
         )
 
 
-def _tolerates_cordon(toleration: Mapping[str, Any]) -> bool:
-    key, effect = toleration.get("key") or "", toleration.get("effect") or "NoSchedule"
-    everything = not key and toleration.get("operator") == "Exists"
-    return effect == "NoSchedule" and (everything or key == UNSCHEDULABLE_TAINT)
+def _matches(toleration: Mapping[str, Any], taint: Mapping[str, Any]) -> bool:
+    """An empty key or effect matches any. The numeric operators count as a match."""
+    if any(toleration.get(name) and toleration[name] != taint[name] for name in ("key", "effect")):
+        return False
+    compares_value = (toleration.get("operator") or "Equal") == "Equal"
+    return not compares_value or (toleration.get("value") or "") == (taint.get("value") or "")
 
 
 @dataclass(frozen=True)

@@ -17,7 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain import find_blocked
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_findings import blocked
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_plan import DrainError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_plan import CORDON_ANNOTATION, DrainError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_policy import DrainOptions
 from tests.unit.plugins.module_utils.kube.test_kube_drain import PDB, DrainedCluster
 from tests.unit.upgrade_world import NEW, inspection, planned
@@ -187,3 +187,71 @@ def test_a_node_that_is_only_uncordoned_needs_no_drain() -> None:
     given.api["cluster"]["nodes"][-1]["cordoned"] = True
     upgrade = planned(given)
     assert (upgrade.values["todo"], upgrade.is_refused) == (["w1"], False)
+
+
+CONTROL_PLANE = {"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"}
+GPU = {"key": "pool", "value": "gpu", "effect": "NoExecute"}
+CORDON = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
+
+
+def replicas_on_one_node(
+    other: dict[str, Any], *tolerations: dict[str, str], allowed: int = 1, owners: Sequence[Any] = ()
+) -> DrainedCluster:
+    """Two ready replicas on w1 under one budget, and one other node."""
+    cluster = DrainedCluster()
+    cluster.objects["/api/v1/nodes/other"] = {"metadata": {"name": "other", **other.get("metadata", {})}, "spec": other}
+    for name in ("a", "b"):
+        cluster.add_pod(name, spec={"tolerations": list(tolerations)})
+        cluster.pods[name]["status"]["conditions"] = [{"type": "Ready", "status": "True"}]
+    status = {"expectedPods": 2, "currentHealthy": 2, "desiredHealthy": 2 - allowed, "disruptionsAllowed": allowed}
+    metadata = {"namespace": "shop", "name": "web", "ownerReferences": list(owners)}
+    cluster.budgets = [{"metadata": metadata, "spec": {"selector": {"matchLabels": {"app": "web"}}}, "status": status}]
+    return cluster
+
+
+def findings_on(cluster: DrainedCluster, policy: str = "fail") -> list[Finding]:
+    rows = find_blocked(cluster.api(dry_run=True), ["w1"], DrainOptions(policy))
+    return blocked([row.as_dict() for row in rows], ["w1"], policy)
+
+
+@pytest.mark.parametrize(
+    ("other", "tolerations"),
+    [
+        ({"taints": [CONTROL_PLANE]}, []),
+        ({"taints": [CONTROL_PLANE, GPU]}, [CONTROL_PLANE]),
+        ({"taints": [GPU]}, [{**GPU, "value": "arm"}]),
+        ({"taints": [GPU]}, [{**GPU, "effect": "NoSchedule"}]),
+        ({"unschedulable": True, "taints": [CORDON]}, []),
+    ],
+)
+def test_a_budget_that_the_drain_would_exhaust_stops_the_plan(other, tolerations):
+    (finding,) = findings_on(replicas_on_one_node(other, *tolerations))
+    assert finding.level == FATAL
+    assert finding.found.endswith("2 are on w1, and no other node can run them")
+    assert finding.next_step.startswith("Add or uncordon a worker, or let PDB shop/web allow 2 disruptions")
+
+
+@pytest.mark.parametrize(
+    "cluster",
+    [
+        replicas_on_one_node({}),
+        replicas_on_one_node({"taints": [{**GPU, "effect": "PreferNoSchedule"}]}),
+        replicas_on_one_node({"taints": [CONTROL_PLANE, GPU]}, CONTROL_PLANE, {"key": "pool", "operator": "Exists"}),
+        replicas_on_one_node({"taints": [{"key": "node.kubernetes.io/not-ready", "effect": "NoSchedule"}]}),
+        replicas_on_one_node(
+            {"unschedulable": True, "taints": [CORDON], "metadata": {"annotations": {CORDON_ANNOTATION: "true"}}}
+        ),
+        replicas_on_one_node({"taints": [CONTROL_PLANE]}, CORDON),
+        replicas_on_one_node({"taints": [CONTROL_PLANE]}, allowed=2),
+        replicas_on_one_node({"taints": [CONTROL_PLANE]}, owners=OTHER_OPERATOR),
+    ],
+    ids=["worker", "preference", "tolerated", "rebooting", "our-cordon", "returns", "enough", "operator"],
+)
+def test_a_budget_that_may_suffice_is_not_reported(cluster):
+    assert findings_on(cluster) == []
+
+
+@pytest.mark.parametrize("policy", ["wait", "force"])
+def test_other_policies_only_warn_of_an_exhausted_budget(policy):
+    (finding,) = findings_on(replicas_on_one_node({"taints": [CONTROL_PLANE]}), policy)
+    assert finding.level != FATAL
