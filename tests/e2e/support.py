@@ -14,7 +14,7 @@ import subprocess
 import sys
 import tempfile
 import threading
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -78,6 +78,11 @@ class Run:
     def end(self) -> str:
         """Return the end of the output, for an assertion message."""
         return self.text[-6000:]
+
+
+def extra_vars(*variables: str) -> list[str]:
+    """The arguments that pass these variables to ansible-playbook."""
+    return [word for variable in variables for word in ("-e", variable)]
 
 
 def first_errors(text: str) -> str:
@@ -190,12 +195,19 @@ class Site:
             "PATH": os.pathsep.join(filter(None, (self.programs, os.environ["PATH"]))),
         }
 
-    def play(self, playbook: str, *arguments: str, inventory: Path | None = None, callback: str = "default") -> Run:
-        """Run a playbook and wait for it."""
+    def play(
+        self,
+        playbook: str,
+        *arguments: str,
+        inventory: Path | None = None,
+        callback: str = "default",
+        environment: Mapping[str, str] | None = None,
+    ) -> Run:
+        """Run a playbook and wait for it. environment: further variables for the run."""
         with tempfile.TemporaryDirectory(dir=self.work) as folder:
             budget, verify = Path(folder, "budget.json"), Path(folder, "verify.json")
             argv = self.command(playbook, *arguments, inventory=inventory)
-            env = self.environment(folder, callback) | counting_environment(budget)
+            env = self.environment(folder, callback) | counting_environment(budget) | dict(environment or {})
             # The old name reaches only verify, so a test can still pass output_file to diff.
             ended = run_in_time([*argv, "-e", f"verify_output_file={verify}"], env, 60 * self.minutes)
             save_run(argv, ended.stdout)

@@ -408,7 +408,7 @@ class AddonCampaign:
 
     def restore_under_policy(self, mistake: Callable[[], object]) -> str:
         """Back up etcd, make the mistake, and restore the backup. The policy must be enforced before and after."""
-        if problem := self.policy() or self.site.play("playbooks/backup_etcd.yml").problem():
+        if problem := self.policy() or self.site.play("backup_etcd").problem():
             return problem
         mistake()
         host, path = newest_backup(self.site, [self.site.admin], "db")
@@ -417,7 +417,7 @@ class AddonCampaign:
         if problem := self.site.play(RESTORE, "-e", f"snapshot={SNAPSHOT}", "-e", acknowledgement).problem():
             return problem
         self.wait("The policy", lambda: not self.policy())
-        return problem_of(self.site.play("playbooks/verify.yml"))
+        return problem_of(self.site.play("verify"))
 
     def removed(self) -> str:
         for name in (STORE, "availability"):

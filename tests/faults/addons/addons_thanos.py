@@ -61,7 +61,7 @@ def ask_thanos(monitor: Monitor, path: str, **parameters: str) -> Any:
 
 
 def play(site: Site, *, unchanged: bool = False) -> None:
-    run = site.play("playbooks/monitoring.yml")
+    run = site.play("monitoring")
     if run.status or (unchanged and run.changed()):
         raise LabError(run.problem() or f"changed: {run.changed()}")
 

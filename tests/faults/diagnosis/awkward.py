@@ -57,7 +57,7 @@ def restart(site: Site) -> str:
     before = processes(site)
     with AwkwardCluster(site).arranged():
         options = f"nodes={','.join(RESTARTED)} restart_kubelet=true restart_pods=kube-apiserver"
-        result = check_report(site.play("playbooks/rolling_restart.yml", "-e", options), WARNINGS, 12)
+        result = check_report(site.play("rolling_restart", "-e", options), WARNINGS, 12)
     unchanged = sorted(name for name, _identity in before & processes(site))
     return result if result or not unchanged else f"not restarted: {unchanged}"
 

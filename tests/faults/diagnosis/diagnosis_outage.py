@@ -38,14 +38,14 @@ def status_is_fast(site: Site) -> str:
 
 def read_status(site: Site) -> dict[str, Any]:
     path = site.work / "status.json"
-    run = site.play("playbooks/status.yml", "-e", f"output_file={path}")
+    run = site.play("status", "-e", f"output_file={path}")
     return {} if run.status else dict(json.loads(path.read_text(encoding="utf-8"))["status"])
 
 
 def read_bundle(site: Site) -> dict[str, str]:
     folder = Path(site.work, "bundle")
     folder.mkdir()
-    site.play("playbooks/support_bundle.yml", "-e", f"support_directory={folder}")
+    site.play("support_bundle", "-e", f"support_directory={folder}")
     files: dict[str, str] = {}
     for path in folder.iterdir():
         with tarfile.open(path) as archive:

@@ -59,16 +59,16 @@ class ResetCampaign:
     def needed(self, name: str) -> str:
         """A host that is still a member must not be reset or changed."""
         run = self.site.play(RESET, "-e", f"nodes={name}", *CONFIRM)
-        return refused(run, "remove_node", name) or problem_of(self.site.play("playbooks/verify.yml"))
+        return refused(run, "remove_node", name) or problem_of(self.site.play("verify"))
 
     def without_words(self) -> str:
         """Resetting all hosts must be refused without the cluster's name."""
         run = self.site.play(RESET, "-e", "nodes=all", "-e", "confirm=yes")
-        return refused(run, "kubernetes") or problem_of(self.site.play("playbooks/verify.yml"))
+        return refused(run, "kubernetes") or problem_of(self.site.play("verify"))
 
     def removed(self) -> str:
         """After a removal, reset must find nothing to do."""
-        run = self.site.play("playbooks/remove_node.yml", "-e", "nodes=w2")
+        run = self.site.play("remove_node", "-e", "nodes=w2")
         if problem := problem_of(run):
             return problem
         run = self.site.play(RESET, "-e", "nodes=w2", *CONFIRM)
@@ -76,7 +76,7 @@ class ResetCampaign:
 
     def back(self) -> str:
         """Add the worker."""
-        problem = problem_of(self.site.play("playbooks/add_nodes.yml", "-e", "nodes=w2"))
+        problem = problem_of(self.site.play("add_nodes", "-e", "nodes=w2"))
         return problem or ("" if self.left("w2") else "the search for leftovers finds nothing on a running node")
 
     def forgotten(self) -> str:

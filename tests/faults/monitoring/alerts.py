@@ -119,7 +119,7 @@ class AlertCampaign:
         self.site.cluster.recreate()
         self.site.version = version
         problem = problem_of(self.play("site.yml"))
-        problem = problem or self.play("playbooks/backup_etcd.yml").problem()
+        problem = problem or self.play("backup_etcd").problem()
         if not problem:
             self.run({" ".join(self.site.cluster.names): HOST_METRICS})
         return problem
@@ -201,7 +201,7 @@ class AlertCampaign:
 
     def verify(self) -> str:
         """Run verify, then wait for every alert to resolve, including those that no fault waited for."""
-        problem = problem_of(self.play("playbooks/verify.yml"))
+        problem = problem_of(self.play("verify"))
         if not problem:
             self.wait_well()
         return problem
@@ -225,7 +225,7 @@ class AlertCampaign:
     def upgrade(self) -> str:
         began = time.monotonic()
         self.site.version = KUBE_VERSION
-        problem = problem_of(self.play("playbooks/upgrade.yml", *GENTLY))
+        problem = problem_of(self.play("upgrade", *GENTLY))
         if not problem:
             minutes = math.ceil((time.monotonic() - began) / 60)
             begin = time.time() - 60 * minutes
@@ -239,7 +239,7 @@ class AlertCampaign:
         self.monitor.use_rules(rules())
         before = self.monitor.silences()
         lose(self.site, LOST)
-        problem = problem_of(self.play("playbooks/replace_node.yml", *GENTLY, "-e", f"nodes={LOST}"))
+        problem = problem_of(self.play("replace_node", *GENTLY, "-e", f"nodes={LOST}"))
         self.wait_well()
         return outcome([problem, self.quiet(began), self.silenced(before)])
 

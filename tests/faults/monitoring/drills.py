@@ -127,7 +127,7 @@ class DrillCampaign:
         except LabError as exc:
             return f"{exc} {self.changed()}"
         note = f"{host} was healthy after {time.monotonic() - began:.0f} s"
-        return outcome([self.site.play("playbooks/verify.yml").problem()], note, is_recoverable=True)
+        return outcome([self.site.play("verify").problem()], note, is_recoverable=True)
 
     def has_ended(self, host: str) -> bool:
         try:

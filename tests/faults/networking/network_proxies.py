@@ -62,7 +62,7 @@ class LocalProxies(NetworkCluster):
         planes = ",".join(self.site.cluster.groups["control_plane"])
 
         def action() -> None:
-            run = self.play("playbooks/rolling_restart.yml", "-e", API_SERVERS, "-e", f"nodes={planes}")
+            run = self.play("rolling_restart", "-e", API_SERVERS, "-e", f"nodes={planes}")
             require(not problem_of(run), problem_of(run))
 
         self.measure("restart", PLANNED_SECONDS, lambda _cluster: action)
@@ -75,7 +75,7 @@ class LocalProxies(NetworkCluster):
         addresses = {name: settings.node(name).address for name in cluster.groups["control_plane"]}
         (lost,) = (name for name, address in addresses.items() if server in {address, settings.ipv6(address)})
         self.measure("loss", MACHINE_LOST_SECONDS, partial(loses_power, lambda _cluster: lost))
-        if problem := self.play("playbooks/status.yml").problem():
+        if problem := self.play("status").problem():
             return problem
         read_through(cluster.kubeconfig, next(iter(context_servers(cluster.kubeconfig))))
         return ""

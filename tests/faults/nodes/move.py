@@ -49,7 +49,7 @@ def install(site: Site) -> str:
     blank(site, KUBE_VERSION)
     for path in site.inventory.glob("host_vars/*"):
         path.unlink()
-    return problem_of(site.play("playbooks/site.yml"))
+    return problem_of(site.play("site"))
 
 
 def install_single(site: Site) -> str:
@@ -62,7 +62,7 @@ def install_single(site: Site) -> str:
     content["all"]["children"]["kube_lb"] = {"hosts": {site.admin: {}}}
     content["all"]["vars"]["kube_api_port"] = 8443
     path.write_text(yaml.safe_dump(content), encoding="utf-8")
-    return problem_of(site.play("playbooks/site.yml"))
+    return problem_of(site.play("site"))
 
 
 def set_inventory(site: Site, node: str, address: IPv4Interface) -> None:
@@ -105,7 +105,7 @@ def aftermath(site: Site, node: str, old: IPv4Interface, before: tuple[str, dict
         f"the Node or an etcd member was replaced: {after}" if (after := identity(site, node)) != before else "",
         f"still with {old.ip}: {', '.join(left)}" if (left := traces(site, old)) else "",
         f"cordoned: {names}" if (names := cordoned(site)) else "",
-        problem_of(site.play("playbooks/site.yml"), unchanged=True),
+        problem_of(site.play("site"), unchanged=True),
     ]
     return "; ".join(filter(None, problems))
 
@@ -118,7 +118,7 @@ def previews(site: Site) -> str:
     site.on("cp1", "ip", "address", "add", str(new), "dev", "eth0")
     set_inventory(site, "cp1", new)
     try:
-        problem = refused(site.play("playbooks/site.yml"), "move_node", "nodes=cp1")
+        problem = refused(site.play("site"), "move_node", "nodes=cp1")
         check = site.play(MOVE, "-e", "nodes=cp1", "--check")
     finally:
         site.on("cp1", "ip", "address", "del", str(new), "dev", "eth0")
@@ -168,7 +168,7 @@ def moved(site: Site, node: str, *options: str, planned: bool = True, killed: Po
 
 def no_drift(site: Site) -> str:
     """The edited manifests must be the ones that kubeadm generates for the new addresses."""
-    return site.play("playbooks/diff.yml", "-e", "diff_fail=true").problem()
+    return site.play("diff", "-e", "diff_fail=true").problem()
 
 
 def groups(site: Site) -> dict[int, Steps]:

@@ -178,7 +178,7 @@ class ZoneCampaign:
         # Kubernetes does not rebalance running pods.
         self.site.kubectl("rollout", "restart", "deployment/web")
         self.site.kubectl("rollout", "status", "deployment/web", "--timeout=180s")
-        return self.settled("web", dict.fromkeys(every, 2)) or problem_of(self.site.play("playbooks/verify.yml"))
+        return self.settled("web", dict.fromkeys(every, 2)) or problem_of(self.site.play("verify"))
 
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:

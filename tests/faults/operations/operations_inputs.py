@@ -111,14 +111,14 @@ def add_registries(site: Site) -> str:
     own = f"{CERTS_D}/{OWN}"
     site.on(pulling_node(site), "sh", "-c", f"mkdir -p {own} && echo '# The file of a user.' >{own}/hosts.toml")
     set_registries(site, REMOVED)
-    return problem_of(site.play("playbooks/site.yml")) or in_effect(site)
+    return problem_of(site.play("site")) or in_effect(site)
 
 
 def remove_registry(site: Site) -> str:
     node = pulling_node(site)
     before = site.on(node, "ls", CERTS_D).split()
     set_registries(site)
-    problem = problem_of(site.play("playbooks/site.yml"))
+    problem = problem_of(site.play("site"))
     gone = set(before) - set(site.on(node, "ls", CERTS_D).split())
     modes = site.on(node, "sh", "-c", f"grep -rl Authorization {CERTS_D} | xargs stat -c %a").split()
     site.on(node, "rm", "-rf", f"{CERTS_D}/{OWN}")
@@ -150,7 +150,7 @@ def unreadable_secret(site: Site) -> str:
 
 def install_unencrypted(site: Site) -> str:
     set_variables(site, "encryption", {AT_REST: False})
-    return problem_of(site.play("playbooks/site.yml"))
+    return problem_of(site.play("site"))
 
 
 def refuse_site(site: Site) -> str:
@@ -158,7 +158,7 @@ def refuse_site(site: Site) -> str:
     set_variables(site, "encryption", {AT_REST: True})
     if stored_secrets(site)["encrypted"]:
         return "the cluster already encrypts"
-    return refused(site.play("playbooks/site.yml"), "quorum.kubeadm.enable_encryption")
+    return refused(site.play("site"), "quorum.kubeadm.enable_encryption")
 
 
 def enable(site: Site) -> str:
@@ -173,7 +173,7 @@ def enable(site: Site) -> str:
 
 
 def replace_control_plane(site: Site) -> str:
-    run = site.play("playbooks/replace_node.yml", "-e", "nodes=cp3", "-e", "replace_anew=true")
+    run = site.play("replace_node", "-e", "nodes=cp3", "-e", "replace_anew=true")
     return problem_of(run) or unreadable_secret(site)
 
 

@@ -99,7 +99,7 @@ def wait_until_ready(site: Site) -> None:
 
 
 def run_site(site: Site, *arguments: str) -> str:
-    return problem_of(site.play("playbooks/site.yml", *arguments))
+    return problem_of(site.play("site", *arguments))
 
 
 def lose_the_endpoint(site: Site) -> str:

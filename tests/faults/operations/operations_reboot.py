@@ -137,13 +137,13 @@ def power_cycle(site: Site) -> str:
     site.kubectl("cordon", own)
     site.kubectl("create", "configmap", "before-shutdown")
     began = time.monotonic()
-    down = site.play("playbooks/shutdown.yml", "-e", "confirm=kubernetes")
+    down = site.play("shutdown", "-e", "confirm=kubernetes")
     if down.status:
         return down.problem()
     wait_for("the power-off", lambda: not any(containers(site.settings)[name].running for name in names), 300, pause=3)
     stopped = time.monotonic()
     nodes.power_on(site.settings, names)
-    up = site.play("playbooks/startup.yml")
+    up = site.play("startup")
     note = f"off after {stopped - began:.0f} s; verified {time.monotonic() - stopped:.0f} s after power-on"
     if problem := problem_of(up) or leftovers(site, names, still_cordoned=(own,)):
         return problem

@@ -33,7 +33,7 @@ def interrupt(site: Site) -> None:
 
 
 def resume(site: Site) -> str:
-    return problem_of(site.play("playbooks/rolling_restart.yml", "-e", f"nodes={STOPPED}"))
+    return problem_of(site.play("rolling_restart", "-e", f"nodes={STOPPED}"))
 
 
 def lose_power(site: Site) -> str:
@@ -47,10 +47,10 @@ def lose_power(site: Site) -> str:
 def lose_quorum(site: Site) -> str:
     interrupt(site)
     faults.kill(site.settings, [LOST])
-    if problem := site.play("playbooks/recover_quorum.yml").problem():
+    if problem := site.play("recover_quorum").problem():
         return f"recover_quorum: {problem}"
     nodes.recreate(site.settings, [LOST])
-    return problem_of(site.play("playbooks/replace_node.yml", "-e", f"nodes={LOST}")) or resume(site)
+    return problem_of(site.play("replace_node", "-e", f"nodes={LOST}")) or resume(site)
 
 
 def steps(site: Site) -> list[tuple[str, StepAction]]:

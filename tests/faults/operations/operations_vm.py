@@ -25,7 +25,7 @@ def join(site: Site) -> str:
     # Without KVM, a VM is too slow beside busy containers.
     nodes.up(replace(site.settings, cpus=os.cpu_count() or 1), [NODE], vms=[NODE])
     inventory.write(site.settings, site.inventory)
-    if problem := problem_of(site.play("playbooks/add_nodes.yml", "-e", f"nodes={NODE}")):
+    if problem := problem_of(site.play("add_nodes", "-e", f"nodes={NODE}")):
         return problem
     locks = site.on(NODE, "systemd-inhibit", "--list", "--no-pager")
     return "" if "kubelet" in locks else f"the kubelet does not delay a shutdown: {locks}"
@@ -55,7 +55,7 @@ def graceful_shutdown(site: Site) -> str:
 
 
 def remove(site: Site) -> str:
-    if problem := problem_of(site.play("playbooks/remove_node.yml", "-e", f"nodes={NODE}")):
+    if problem := problem_of(site.play("remove_node", "-e", f"nodes={NODE}")):
         return problem
     nodes.remove(site.settings, [NODE])
     inventory.write(site.settings, site.inventory)

@@ -25,7 +25,7 @@ from lab.podman import exec_argv
 from lab.releases import release
 from lab.settings import CHECKOUT
 from lab.shell import output
-from tests.e2e.support import Run, Site
+from tests.e2e.support import Run, Site, extra_vars
 from tests.e2e.workload import NAME, Workload
 from tests.faults.recovery import restore_phases
 from tests.faults.recovery.restored_ledger import RestoredLedger, check_restored
@@ -133,7 +133,7 @@ class RestoreCampaign:
 
     def play(self, *words: str, playbook: str = RESTORE, callback: str = "default") -> Run:
         """Run the playbook with these extra variables."""
-        return self.site.play(playbook, *(word for value in words for word in ("-e", value)), callback=callback)
+        return self.site.play(playbook, *extra_vars(*words), callback=callback)
 
     def build(self) -> str:
         """Install a cluster with a workload and 100 MB in etcd."""

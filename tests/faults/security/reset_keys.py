@@ -153,7 +153,7 @@ class ResetKeysCampaign:
         return "; ".join(problems)
 
     def remove(self) -> str:
-        done = self.play("playbooks/remove_node.yml", "-e", "nodes=cp2")
+        done = self.play("remove_node", "-e", "nodes=cp2")
         report = done.text.partition("List the keys and cluster data")[2].partition("TASK")[0]
         return problem_of(done) or self.left({"cp2": report})
 
@@ -164,7 +164,7 @@ class ResetKeysCampaign:
 
     def rejoin(self) -> str:
         """cp1 is not configured by this run, and has to learn cp2's new key."""
-        if problem := problem_of(self.play("playbooks/add_nodes.yml", "-e", "nodes=cp2")):
+        if problem := problem_of(self.play("add_nodes", "-e", "nodes=cp2")):
             return problem
         self.known = self.known.union(*self.on_machines(secret_scan, ["cp2"]).values())
         for name, other in (("cp1", "cp2"), ("cp2", "cp1")):

@@ -161,7 +161,7 @@ class CalicoSteps:
         if "vxlan.calico" not in search.left("w1"):
             return "the search for leftovers does not find Calico on a running node"
         self.deploy()
-        if problem := problem_of(self.cluster.site.play("playbooks/remove_node.yml", *node)):
+        if problem := problem_of(self.cluster.site.play("remove_node", *node)):
             return problem
         left = search.left(WORKER)
         return problem_of(self.cluster.site.play(ADD, *node)) or left or self.admits(FRIEND)

@@ -103,7 +103,7 @@ class SuppliedCluster(AddonCampaign):
         if (problem := self.installed(list(self.chosen()))) or not is_repeated:
             return problem
         # site skips the proofs of an add-on that it has not changed.
-        return problem_of(self.site.play("playbooks/verify.yml"))
+        return problem_of(self.site.play("verify"))
 
     def run_pod(self, namespace: str, name: str, container: Object, **spec: Any) -> None:
         """Create a pod with one container that never restarts, and wait until it has started."""

@@ -114,7 +114,7 @@ class RookSteps:
         self.cluster.wait(f"The loss of the OSD on {FIRST}", lambda: self.ready_osds() == len(STORAGE_NODES) - 1)
         for names in (f"{SECOND},{THIRD}", SECOND):
             options = f"nodes={names} drain_policy=force addon_gates_skip={ADDON} drain_wait_seconds=10"
-            run = self.cluster.site.play("playbooks/remove_node.yml", "-e", options)
+            run = self.cluster.site.play("remove_node", "-e", options)
             if problem := refused(run, "the last copy", f"down on {FIRST}"):
                 return f"{names}: {problem}"
         faults.start(self.lab, [FIRST])
@@ -133,7 +133,7 @@ class RookSteps:
     def reboot(self) -> str:
         self.start_writer(THIRD)
         options = f"nodes={FIRST},{SECOND} {self.status_hook('before')} {self.status_hook('after')}"
-        run = self.cluster.site.play("playbooks/reboot.yml", "-e", options)
+        run = self.cluster.site.play("reboot", "-e", options)
         written, phase = self.log("writer"), self.phase("writer")
         self.delete_pod("writer")
         if problem := problem_of(run) or ("" if phase == "Running" else "a write failed"):

@@ -9,8 +9,7 @@ import re
 import time
 from collections.abc import Sequence
 
-from lab import faults, nodes
-from lab import inventory as lab_inventory
+from lab import faults, inventory, nodes
 from lab.errors import LabError
 from tests.e2e.support import LOGS, Site
 from tests.e2e.upgrading import Watched
@@ -69,7 +68,7 @@ def lose(site: Site, name: str) -> None:
     faults.kill(site.settings, [name])
     time.sleep(UNSEEN_SECONDS)
     nodes.recreate(site.settings, [name])
-    lab_inventory.write(site.settings, site.inventory)
+    inventory.write(site.settings, site.inventory)
 
 
 def newest_backup(site: Site, hosts: Sequence[str], ending: str) -> tuple[str, str]:

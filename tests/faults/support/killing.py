@@ -70,9 +70,9 @@ def kill_at(site: Site, playbook: str, point: Point, *arguments: str, **environm
     return KilledRun(process.returncode == -signal.SIGKILL, "".join(lines), process.returncode)
 
 
-def interrupt(site: Site, playbook: str, point: Point, *arguments: str) -> None:
+def interrupt(site: Site, playbook: str, point: Point, *arguments: str, **environment: str) -> None:
     """Like `kill_at`, but the step fails if the run ends first."""
-    run = kill_at(site, playbook, point, *arguments)
+    run = kill_at(site, playbook, point, *arguments, **environment)
     require(run.reached, f"the run ended before it was killed ({point.name}): {run.text[-900:]}")
 
 

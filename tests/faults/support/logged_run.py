@@ -22,7 +22,7 @@ from lab import faults
 from lab.errors import LabError
 from lab.podman import exec_argv
 from lab.shell import run, wait_for
-from tests.e2e.support import Run, Site
+from tests.e2e.support import Run, Site, extra_vars
 from tests.faults.support.cut_points import CutPoint
 from tests.faults.support.killing import start
 
@@ -142,7 +142,7 @@ def play(
     log.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as folder, log.open("a", encoding="utf-8", buffering=1) as stream:
         output, report = Path(folder, "output"), Path(folder, "verify.json")
-        words = (word for option in (*options, f"verify_output_file={report}") for word in ("-e", option))
+        words = extra_vars(*options, f"verify_output_file={report}")
         argv, env = site.command(playbook, *arguments, *words), site.environment(folder)
         stream.write(f"==== {time.strftime('%H:%M:%S')} {playbook} {' '.join([*options, *arguments])} {point or ''}\n")
         with _watching(site, point, Path(folder, "paths")) as paths, _started(argv, output, env) as (process, tail):

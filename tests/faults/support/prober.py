@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 import os
+import time
 from pathlib import Path
 
 from bench.probing import ASKED, probing, report
@@ -31,7 +32,7 @@ def probed(
     endpoint: str = "",
 ) -> str:
     """No acknowledged write may be lost, and no gap may exceed `gap_seconds`. endpoint: an address with a port."""
-    out = site.cluster.work / "probes" / "step"
+    out = site.cluster.work / "probes" / time.strftime("%m%d-%H%M%S")
     words = ["--kubeconfig", str(kubeconfig)] if kubeconfig else []
     words += ["--server", f"https://{endpoint}"] if endpoint else []
     with probing(site.cluster, out, rate, ASKED, words):

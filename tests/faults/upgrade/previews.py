@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from lab.releases import RELEASES
-from tests.e2e.support import Site
+from tests.e2e.support import Site, extra_vars
 from tests.e2e.upgrading import GENTLY
 from tests.faults.install.reset import CONFIRM, RESET
 from tests.faults.recovery.restore import CLUSTER
@@ -46,7 +46,7 @@ class PreviewCampaign:
     def back_up(self) -> str:
         """Write an object, take a backup and fetch its files to the controller."""
         self.write(KEPT)
-        if problem := self.site.play("playbooks/backup_etcd.yml").problem():
+        if problem := self.site.play("backup_etcd").problem():
             return problem
         for ending, name in FILES.items():
             host, path = newest_backup(self.site, PLANES, ending)
@@ -79,7 +79,7 @@ class PreviewCampaign:
             "pki_archive": self.site.work / FILES["pki.tar.gz"],
             "confirm": f"lost-{','.join(PLANES)}",
         }
-        words = [word for name, value in given.items() for word in ("-e", f"{name}={value}")]
+        words = extra_vars(*(f"{name}={value}" for name, value in given.items()))
         problem = problem_of(self.site.play(CLUSTER, *words)) or self.other_version()
         objects = self.site.kubectl("get", "configmap", "-o", "name") if not problem else ""
         if not problem and (KEPT not in objects or LOST in objects):

@@ -21,7 +21,7 @@ from lab import bundle, inventory, nodes
 from lab.releases import RELINKED, release
 from lab.settings import CHECKOUT
 from lab.shell import output
-from tests.e2e.support import Run, Site, first_errors
+from tests.e2e.support import Run, Site, extra_vars
 from tests.e2e.upgrading import members, watched
 from tests.e2e.workload import NAME as WORKLOAD
 from tests.e2e.workload import Workload
@@ -29,7 +29,7 @@ from tests.faults.recovery.restore import RestoreCampaign
 from tests.faults.security.rotate_ca import PKI, no_remains
 from tests.faults.support import numbered_steps
 from tests.faults.support.cases import BACKUPS, containers, lose, newest_backup, observed
-from tests.faults.support.killing import KilledRun, Point, kill_at
+from tests.faults.support.killing import Point, interrupt
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import outcome, problem_of, refused, require
 from tests.lanes import KUBE_VERSION
@@ -45,7 +45,6 @@ BUNDLE_SUFFIX = f"-{RELEASE}"
 OLD_BUNDLE = f"kube_flannel_version={FLANNEL}"
 # After a reload, the old HAProxy process keeps its connections for a minute.
 RELOAD_SECONDS = 70
-THE_END = Point("the end", r"(?!)")
 UPGRADING = Point("kubeadm upgrades the second node", r"TASK .*upgrade \| Run kubeadm upgrade node", 8, nth=2)
 SIGNING = Point("the second node signs with the new key", r"TASK \[Control plane[^|]*\| Replace the files", 6, nth=5)
 SETUP = (
@@ -64,25 +63,22 @@ class ReleasedCampaign:
         self.collections = site.cluster.work / "released"
         self.checkout = self.collections / "ansible_collections" / "quorum" / "kubeadm"
         self.backup = site.cluster.work / "released-backup"
+        # With this environment, a run cannot load anything from this checkout.
+        self.only_released = {
+            "ANSIBLE_CONFIG": str(self.checkout / "ansible.cfg"),
+            "ANSIBLE_COLLECTIONS_PATH": str(self.collections),
+            "ANSIBLE_COLLECTIONS_SCAN_SYS_PATH": "false",
+        }
 
     def play(self, playbook: str, *variables: str) -> Run:
-        words = (word for variable in variables for word in ("-e", variable))
-        return self.site.play(playbook, *words)
+        return self.site.play(playbook, *extra_vars(*variables))
 
-    def play_released(self, playbook: str, *variables: str, killed_at: Point = THE_END) -> KilledRun:
-        """Run a playbook of the release, which cannot load anything from this checkout."""
-        run = kill_at(
-            self.site,
-            f"quorum.kubeadm.{playbook}",
-            killed_at,
-            *(word for variable in variables for word in ("-e", variable)),
-            ANSIBLE_CONFIG=str(self.checkout / "ansible.cfg"),
-            ANSIBLE_COLLECTIONS_PATH=str(self.collections),
-            ANSIBLE_COLLECTIONS_SCAN_SYS_PATH="false",
-        )
-        is_expected = not run.status if killed_at is THE_END else run.reached
-        require(is_expected, f"{playbook} of {RELEASE} ended with status {run.status}. {first_errors(run.text)}")
-        return run
+    def play_released(self, playbook: str, *variables: str) -> None:
+        run = self.site.play(f"quorum.kubeadm.{playbook}", *extra_vars(*variables), environment=self.only_released)
+        require(not run.status, f"{playbook} of {RELEASE} has failed. {run.problem()}")
+
+    def interrupt_released(self, playbook: str, point: Point, *variables: str) -> None:
+        interrupt(self.site, f"quorum.kubeadm.{playbook}", point, *extra_vars(*variables), **self.only_released)
 
     def build(self) -> str:
         site, archive = self.site, self.site.work / "released.tar"
@@ -178,9 +174,10 @@ class ReleasedCampaign:
 
     def finish_upgrade(self) -> str:
         target = f"kube_version={KUBE_VERSION}"
-        # With a budget, the only worker could never be drained.
-        self.site.kubectl("delete", "poddisruptionbudget", WORKLOAD, "--ignore-not-found")
-        self.play_released("upgrade", target, killed_at=UPGRADING)
+        problem = refused(self.play("upgrade", target), f"2 are on {WORKER}, and no other node can run them")
+        require(not problem, f"the only worker's budget: {problem}")
+        self.site.kubectl("delete", "poddisruptionbudget", WORKLOAD)
+        self.interrupt_released("upgrade", UPGRADING, target)
         require(set(self.versions()) == {VERSION, KUBE_VERSION}, f"the upgrade is not half done: {self.versions()}")
         self.site.version = KUBE_VERSION
         return problem_of(self.play("upgrade", target)) or self.other_versions(KUBE_VERSION)
@@ -190,7 +187,7 @@ class ReleasedCampaign:
             return pem.fingerprints(self.site.on(self.site.admin, "cat", f"{PKI}/ca.crt"))
 
         before, self.site.version = authorities(), KUBE_VERSION
-        self.play_released("rotate_ca", "rotate=ca", killed_at=SIGNING)
+        self.interrupt_released("rotate_ca", SIGNING, "rotate=ca")
         # The campaign itself has just used the old credentials.
         for drop in ((), ("rotate_drop=true", "rotate_force=true")):
             if problem := problem_of(self.play("rotate_ca", "rotate=ca", *drop)):
