@@ -99,6 +99,7 @@ def groups(site: Site) -> dict[int, Steps]:
         10: operations_drift.steps(site),
         20: operations_teams.steps(site),
         30: operations_apiserver.steps(site),
+        34: [("the timer defragments etcd", partial(operations_apiserver.defragments, site))],
         40: operations_kubelet.steps(site),
         50: operations_rolling.steps(site),
         60: operations_inputs.steps(site),

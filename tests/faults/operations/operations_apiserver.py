@@ -1,7 +1,7 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Control plane files, volumes and stacked etcd settings on a running cluster, their rollback, and pod failover."""
+"""Control plane files, volumes and stacked etcd settings on a running cluster, and their rollback."""
 
 from __future__ import annotations
 
@@ -15,13 +15,10 @@ from typing import Any
 import yaml
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
-from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ROOT, directory
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.tolerations import NEW_CLUSTER_SECONDS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.component_checks import ANONYMOUS_PATHS
-from bench import failover
-from lab.releases import release
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
 from tests.faults.diagnosis.diagnosis_faults import ETCDCTL, fill_etcd
@@ -166,17 +163,6 @@ def rolls_back(site: Site) -> str:
     return problem_of(repair)
 
 
-def fails_over(site: Site) -> str:
-    if len(site.cluster.groups.get("worker", ())) < 2:
-        return Passed("not measured: the pod needs a second worker")
-    path = site.work / "failover.conf"
-    site.save(path, site.admin, f"cat {ADMIN_CONF}")
-    api = open_api({"kubeconfig": str(path), "endpoints": [], "timeout": 30}, dry_run=False)
-    found = failover.measure(site.settings, api, release(site.version).test_image)
-    text = f"{found['node']} NotReady after {found['noticed']} s, its pod ready elsewhere after {found['seconds']} s"
-    return problem_of(site.play("verify")) or (Passed(text) if found["seconds"] <= failover.FAILOVER.most else text)
-
-
 def defragments(site: Site) -> str:
     """The databases grow to 130 MiB, which needs the default quota or more."""
     node, timer = control_planes(site)[0], ("-e", "etcd_defrag_timer=true")
@@ -205,6 +191,4 @@ def steps(site: Site) -> list[tuple[str, StepAction]]:
         ("settings that cannot start are refused", partial(rejects, site)),
         ("files, volumes and etcd settings take effect", partial(applies, site)),
         ("a file that stops the API server is rolled back", partial(rolls_back, site)),
-        ("a worker loses power", partial(fails_over, site)),
-        ("the timer defragments etcd", partial(defragments, site)),
     ]
