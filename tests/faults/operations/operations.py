@@ -112,6 +112,7 @@ def groups(site: Site) -> dict[int, Steps]:
             ("every setting is in effect after the replacements", partial(in_effect, site)),
         ],
         84: [("`site` installs one control plane", partial(install_small, small)), *operations_vm.steps(small)],
+        88: [("the VM is removed", partial(operations_vm.remove, small))],
         90: [fresh, *operations_kubelet.fresh_steps(site)],
         95: [fresh, *operations_inputs.fresh_steps(site)],
     }
