@@ -24,6 +24,7 @@ from tests.e2e.support import Site
 from tests.faults.diagnosis.diagnosis_faults import ETCDCTL, fill_etcd
 from tests.faults.support.steps import Passed, StepAction, problem_of, refused
 
+PLANES = ("cp1", "cp2", "cp3")
 SCHEDULER = "kube-scheduler"
 DEFRAG_UNIT = "quorum-kubeadm-defrag.service"
 USER, VOLUME, QUOTA_MIB = "operations-user", "/var/log/kubernetes/extra", 3072
@@ -78,10 +79,6 @@ def source(site: Site) -> Path:
     return site.inventory / "settings_apiserver.yml"
 
 
-def control_planes(site: Site) -> list[str]:
-    return site.cluster.groups["control_plane"]
-
-
 def shell(site: Site, node: str, script: str, *words: str) -> str:
     """The output and errors of a script, whatever its status. `k` is kubectl against the node's own API server."""
     server = f"https://{site.settings.node(node).address}:6443"
@@ -119,7 +116,7 @@ def observations(site: Site, node: str) -> Iterator[tuple[str, str, str]]:
 
 
 def in_effect(site: Site) -> str:
-    for node in control_planes(site):
+    for node in PLANES:
         for setting, expected, found in observations(site, node):
             if expected not in found:
                 return f"{setting} on {node}: expected {expected}, found {found[-300:]}"
@@ -139,7 +136,7 @@ def applies(site: Site) -> str:
     pending = site.play("site", "--check", "--diff")
     if pending.status or "admission.yaml" not in pending.text:
         return pending.problem() or "site does not report the pending files"
-    run = site.play("rolling_restart", "--diff", "-v", "-e", f"nodes={','.join(control_planes(site))}")
+    run = site.play("rolling_restart", "--diff", "-v", "-e", f"nodes={','.join(PLANES)}")
     if problem := problem_of(run) or in_effect(site):
         return problem
     after = site.play("site", "--check")
@@ -149,7 +146,7 @@ def applies(site: Site) -> str:
 
 
 def rolls_back(site: Site) -> str:
-    node = control_planes(site)[-1]
+    node = PLANES[-1]
     checksums = partial(shell, site, node, f"sha256sum {ROOT}/*/* /etc/kubernetes/manifests/*")
     before = checksums()
     broken = {"kube_control_plane_authentication": {"jwt": [BAD_EXPRESSION]}, "kube_control_plane_pods_timeout": 45}
@@ -165,17 +162,17 @@ def rolls_back(site: Site) -> str:
 
 def defragments(site: Site) -> str:
     """The databases grow to 130 MiB, which needs the default quota or more."""
-    node, timer = control_planes(site)[0], ("-e", "etcd_defrag_timer=true")
+    node, timer = PLANES[0], ("-e", "etcd_defrag_timer=true")
     if problem := site.play("site", *timer).problem():
         return problem
     revision = f"$({ETCDCTL} endpoint status -w fields | awk '/\"Revision\"/ {{print $3}}')"
     shell(site, node, f"{fill_etcd(130)}; {ETCDCTL} del fill/ --prefix; {ETCDCTL} compact --physical {revision}")
-    sizes = [[database_mib(site, name) for name in control_planes(site)]]
+    sizes = [[database_mib(site, name) for name in PLANES]]
     for _attempt in polling.attempts(60, 5):
         journal = shell(site, node, f"systemctl start {DEFRAG_UNIT}; journalctl -u {DEFRAG_UNIT} -o cat")
         if "transfer leadership" in journal:
             break
-    sizes.append([database_mib(site, name) for name in control_planes(site)])
+    sizes.append([database_mib(site, name) for name in PLANES])
     text = f"the databases had {sizes[0]} MiB, and then {sizes[1]} MiB"
     if min(sizes[0]) < 100 or max(sizes[1]) > 50:
         return f"{text}: {journal[-400:]}"

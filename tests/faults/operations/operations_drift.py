@@ -20,6 +20,7 @@ from tests.faults.support.steps import Passed, StepAction, problem_of, refused
 SCHEDULER = "/etc/kubernetes/manifests/kube-scheduler.yaml"
 KUBELET_CONFIG, KUBELET_DEFAULTS = "/var/lib/kubelet/config.yaml", "/etc/default/kubelet"
 DROP_IN = "/etc/systemd/system/kubelet.service.d/90-manual.conf"
+WORKER = "w2"
 ZONE = "topology.kubernetes.io/zone"
 CANARY = "canary-in-a-manifest"
 
@@ -42,10 +43,6 @@ def in_effect(site: Site) -> str:
     return f"diff reports {sorted(found)}" if found else run.problem()
 
 
-def worker(site: Site) -> str:
-    return site.cluster.groups["worker"][-1]
-
-
 @contextmanager
 def edited(site: Site, node: str, path: str, expression: str) -> Iterator[None]:
     """Edit a file with sed, and restore it afterwards with its old time, so that no service looks outdated."""
@@ -60,7 +57,7 @@ def edited(site: Site, node: str, path: str, expression: str) -> Iterator[None]:
 
 
 def manual_changes(site: Site) -> str:
-    plane, node = site.admin, worker(site)
+    plane, node = site.admin, WORKER
     zone = site.get("node", node)["metadata"]["labels"][ZONE]
     scheduler = (
         rf"s/^    - kube-scheduler$/&\n    - --vmodule=a=3/; s/^    image:/    env: [{{name: A, value: {CANARY}}}]\n&/"
@@ -124,7 +121,7 @@ def next_address(old: ipaddress.IPv4Interface) -> ipaddress.IPv4Interface:
 
 
 def new_address_is_detected(site: Site) -> str:
-    node = worker(site)
+    node = WORKER
     old = address_of(site, node)
     inventory, advice = (
         inventory_with(site, node, next_address(old)),
@@ -144,9 +141,9 @@ def new_address_is_detected(site: Site) -> str:
     return problem or ("" if f"{node} address:kube_node_ip" in found else f"diff reports {sorted(found)}")
 
 
-def replacement_adopts_address(site: Site, node: str = "") -> str:
+def replacement_adopts_address(site: Site) -> str:
     """The node is moved twice, so that it ends with its original address."""
-    node = node or worker(site)
+    node = WORKER
     old = address_of(site, node)
     for address in (next_address(old), old):
         move(site, node, address)

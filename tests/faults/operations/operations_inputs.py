@@ -26,6 +26,7 @@ from tests.faults.support.killing import Point, interrupt
 from tests.faults.support.prober import probed
 from tests.faults.support.steps import StepAction, outcome, problem_of, refused
 
+REGISTRY_NODE, PULLING_NODE = "cp1", "w2"
 CERTS_D, UNIT = "/etc/containerd/certs.d", "registry-stand-in"
 MIRRORED, REMOVED, OWN = "mirrored.lab.invalid", "removed.lab.invalid", "own.lab.invalid"
 MIRROR_PORT, PRIVATE_PORT, CLOSED_PORT = 5055, 5056, 5057
@@ -40,16 +41,8 @@ def set_variables(site: Site, name: str, variables: dict[str, Any]) -> None:
     (site.inventory / f"settings_{name}.yml").write_text(yaml.safe_dump({"all": {"vars": variables}}), encoding="utf-8")
 
 
-def registry_node(site: Site) -> str:
-    return site.cluster.groups["control_plane"][0]
-
-
-def pulling_node(site: Site) -> str:
-    return (site.cluster.groups.get("worker") or site.cluster.groups["control_plane"])[-1]
-
-
 def registry(site: Site, port: int) -> str:
-    return f"{site.settings.node(registry_node(site)).address}:{port}"
+    return f"{site.settings.node(REGISTRY_NODE).address}:{port}"
 
 
 def set_registries(site: Site, *also: str) -> None:
@@ -67,7 +60,7 @@ def set_registries(site: Site, *also: str) -> None:
 
 @contextmanager
 def stand_in(site: Site) -> Iterator[None]:
-    node = registry_node(site)
+    node = REGISTRY_NODE
     source = Path(__file__).with_name("registry_stand_in.py").read_text(encoding="utf-8")
     site.on(node, "sh", "-c", f'printf %s "$1" >/run/{UNIT}.py', "sh", source)
     roots = {MIRROR_PORT: "/v2/hub", PRIVATE_PORT: "/v2"}
@@ -83,7 +76,7 @@ def stand_in(site: Site) -> Iterator[None]:
 
 def in_effect(site: Site) -> str:
     """The kubelet pulls through the mirror, from the private registry, and past a mirror that is down."""
-    node, ctr = pulling_node(site), ("ctr", "-n", "k8s.io", "images")
+    node, ctr = PULLING_NODE, ("ctr", "-n", "k8s.io", "images")
     images = [f"{host}/app:1" for host in (MIRRORED, registry(site, PRIVATE_PORT), f"down.{MIRRORED}")]
     # The images have nothing to run. Pulling them is enough.
     containers = [{"name": f"c{n}", "image": one, "imagePullPolicy": "Always"} for n, one in enumerate(images)]
@@ -109,13 +102,13 @@ def in_effect(site: Site) -> str:
 
 def add_registries(site: Site) -> str:
     own = f"{CERTS_D}/{OWN}"
-    site.on(pulling_node(site), "sh", "-c", f"mkdir -p {own} && echo '# The file of a user.' >{own}/hosts.toml")
+    site.on(PULLING_NODE, "sh", "-c", f"mkdir -p {own} && echo '# The file of a user.' >{own}/hosts.toml")
     set_registries(site, REMOVED)
     return problem_of(site.play("site")) or in_effect(site)
 
 
 def remove_registry(site: Site) -> str:
-    node = pulling_node(site)
+    node = PULLING_NODE
     before = site.on(node, "ls", CERTS_D).split()
     set_registries(site)
     problem = problem_of(site.play("site"))

@@ -24,23 +24,20 @@ KEPT = {"maxPods": 77, "systemReserved": {"ephemeral-storage": "100Mi"}, "evicti
 # The kubelet does not start with another CPU manager policy unless its checkpoint is discarded.
 TEMPORARY = {"cpuManagerPolicy": "static", "podPidsLimit": 4000}
 CONTROLLER = "cloud-controller"
-
-
-def member(site: Site) -> str:
-    """The only node of the pool."""
-    return (site.cluster.groups.get("worker") or site.cluster.groups["control_plane"])[0]
+# The only node of the pool.
+MEMBER = "w1"
 
 
 def configure(site: Site, config: dict[str, Any], **others: Any) -> None:
     """Write a separate inventory file, because the lab's group_vars are a link into the repository."""
     variables = {"kubelet_config": config, "kubelet_reserve_resources": True, "kubelet_graceful_shutdown": True}
     # The lab's group_vars would override `others` as group variables.
-    pool = {"hosts": {member(site): others or None}, "vars": variables}
+    pool = {"hosts": {MEMBER: others or None}, "vars": variables}
     (site.inventory / "settings_kubelet.yml").write_text(yaml.safe_dump({"tuned_kubelets": pool}), encoding="utf-8")
 
 
 def restart(site: Site) -> Run:
-    return site.play("rolling_restart", "-e", f"nodes={member(site)}")
+    return site.play("rolling_restart", "-e", f"nodes={MEMBER}")
 
 
 def configz(site: Site, node: str) -> dict[str, Any]:
@@ -71,14 +68,14 @@ def lacks_defaults(site: Site, node: str) -> str:
 
 def in_effect(site: Site) -> str:
     nodes = site.kubectl("get", "nodes", "-o", "jsonpath={.items[*].metadata.name}").split()
-    others = [node for node in nodes if node != member(site)]
+    others = [node for node in nodes if node != MEMBER]
     is_new = any(site.on(node, "sh", "-c", f"cat {CLUSTER_DEFAULTS} 2>/dev/null; true") for node in nodes)
     problems = [
-        differences(site, member(site), KEPT),
+        differences(site, MEMBER, KEPT),
         # The lab sets this for the whole cluster.
-        differences(site, member(site), {"evictionHard": {"nodefs.available": "1Gi"}}),
+        differences(site, MEMBER, {"evictionHard": {"nodefs.available": "1Gi"}}),
         *(differences(site, node, {"maxPods": 110}) for node in others),
-        *(lacks_defaults(site, node) for node in (nodes if is_new else [member(site)])),
+        *(lacks_defaults(site, node) for node in (nodes if is_new else [MEMBER])),
     ]
     return "; ".join(filter(None, problems))
 
@@ -96,15 +93,15 @@ def refusals(site: Site) -> str:
 def apply(site: Site) -> str:
     configure(site, KEPT | TEMPORARY)
     run = site.play("site")
-    if not run.status or f"kubelet.service on {member(site)} must restart" not in run.text:
+    if not run.status or f"kubelet.service on {MEMBER} must restart" not in run.text:
         return f"site did not ask for a restart: {run.end()}"
-    return problem_of(restart(site)) or differences(site, member(site), TEMPORARY) or in_effect(site)
+    return problem_of(restart(site)) or differences(site, MEMBER, TEMPORARY) or in_effect(site)
 
 
 def remove(site: Site) -> str:
     configure(site, KEPT)
     defaults = {"cpuManagerPolicy": "none", "podPidsLimit": -1}
-    return problem_of(restart(site)) or differences(site, member(site), defaults) or in_effect(site)
+    return problem_of(restart(site)) or differences(site, MEMBER, defaults) or in_effect(site)
 
 
 def steps(site: Site) -> list[tuple[str, StepAction]]:
