@@ -69,7 +69,7 @@ class AddonLab(Site):
 
 
 class AddonCampaign:
-    """`only` selects steps by number (empty means all). `reuse` means that the cluster is already running."""
+    """`reuse` means that the cluster is already running."""
 
     machines: Sequence[str] = MACHINES
     # See lab.addons.prepare.
@@ -77,8 +77,8 @@ class AddonCampaign:
     # The versions that get a bundle in addition to the running one.
     later_versions: Sequence[str] = (KUBE_VERSION,)
 
-    def __init__(self, site: Site, only: Collection[int] = (), *, reuse: bool = False) -> None:
-        self.site, self.only, self.reuse = site, only, reuse
+    def __init__(self, site: Site, *, reuse: bool = False) -> None:
+        self.site, self.reuse = site, reuse
         site.admin, site.minutes = "cp1", MINUTES
         site.programs = self.helm_directory()
         site.version = (
@@ -87,9 +87,6 @@ class AddonCampaign:
 
     def helm_directory(self) -> str:
         return str(cilium.helm(self.site.settings.cache))
-
-    def steps(self) -> Iterator[NumberedStep]:
-        return numbered_steps.run(self.site, self.groups(), self.only)
 
     def groups(self) -> dict[int, Steps]:
         """The steps, by the number of the first in each group. A new step does not renumber the other groups."""
@@ -107,7 +104,7 @@ class AddonCampaign:
             ],
             10: [
                 ("`site` adds Velero and Argo Rollouts", self.install_all),
-                ("`site` again: nothing changes", lambda: problem_of(self.site.play("site.yml"), unchanged=True)),
+                ("`site` again: nothing changes", self.unchanged),
                 ("a bad canary is aborted while the old pods keep serving", self.canary),
                 ("a namespace with a volume is backed up, deleted and restored byte for byte", self.restored),
             ],
@@ -198,6 +195,9 @@ class AddonCampaign:
             return problem
         states = self.records()
         return "" if states == dict.fromkeys(names, "applied") else f"the add-on records: {states}"
+
+    def unchanged(self) -> str:
+        return problem_of(self.site.play("site.yml"), unchanged=True)
 
     def records(self) -> dict[str, str]:
         items = self.site.get("-n", "kube-system", "configmaps", "-l", "quorum.kubeadm/addon-record")["items"]
@@ -482,4 +482,4 @@ class AddonCampaign:
 def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[NumberedStep]:
     """A lab from `make lab` can be reused, and needs `up --monitors` for the Thanos steps."""
     lab = AddonLab(replace(site.settings, monitored=True), MACHINES, site.work)
-    return AddonCampaign(lab, only, reuse=reuse).steps()
+    return numbered_steps.run(lab, AddonCampaign(lab, reuse=reuse).groups(), only)

@@ -20,7 +20,7 @@ from lab.conformance import PROGRAM, Suite
 from lab.errors import LabError
 from lab.podman import containers, inside
 from lab.shell import parallel, say
-from tests.e2e.support import LOGS, Run, Site
+from tests.e2e.support import LOGS, Site
 from tests.e2e.upgrading import GENTLY
 from tests.faults.install.conformance_specs import (
     FAILED,
@@ -125,16 +125,13 @@ class ConformanceCampaign:
             return ""
         self.site.cluster.recreate()
         self.site.version = KUBE_VERSION_BEFORE if cluster.upgrades else KUBE_VERSION
-        if problem := problem_of(self.play("site")):
+        if problem := problem_of(self.site.play("site.yml")):
             return f"site: {problem}"
         self.site.version = KUBE_VERSION
         for name in cluster.upgrades:
-            if problem := self.play(f"playbooks/{name}", *GENTLY).problem():
+            if problem := self.site.play(name, *GENTLY).problem():
                 return f"{name}: {problem}"
         return ""
-
-    def play(self, playbook: str, *arguments: str) -> Run:
-        return self.site.play(f"{playbook}.yml", *arguments)
 
     def prepare(self, suite: Suite) -> None:
         """Load the images onto the workers. Missing images are never pulled from outside the lab."""

@@ -69,10 +69,6 @@ def responds(site: Site, endpoint: tuple[int, int]) -> bool:
     return True
 
 
-def install(site: Site) -> str:
-    return operations.blank(site, site.version) or problem_of(site.play("site"))
-
-
 def preview(site: Site) -> str:
     use(site, NEW)
     problem = refused(site.play("site"), "quorum.kubeadm.change_endpoint")
@@ -177,7 +173,7 @@ def groups(site: Site) -> dict[int, Steps]:
     single.minutes = site.minutes
     return {
         1: [
-            ("`site` installs the cluster", partial(install, site)),
+            ("`site` installs the cluster", partial(operations.install, site, site.version)),
             ("`site` refuses a new VIP and port, and `--check` prints the plan", partial(preview, site)),
             ("`change_endpoint`, killed and resumed, with clients on the old VIP", partial(switch, site)),
             ("`site` changes nothing and keeps both endpoints", partial(keep_both, site)),

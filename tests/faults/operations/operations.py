@@ -52,10 +52,6 @@ TOML
 SETUP = "3 control planes, 2 workers, 1 or 2 load balancers (not in the VM steps)."
 
 
-def play(site: Site, playbook: str, *arguments: str) -> str:
-    return problem_of(site.play(playbook, *arguments))
-
-
 def blank(site: Site, version: str) -> str:
     """Recreate the machines, and drop the settings of earlier steps."""
     site.version = version
@@ -66,15 +62,14 @@ def blank(site: Site, version: str) -> str:
     return ""
 
 
-def install(site: Site) -> str:
-    return blank(site, KUBE_VERSION_BEFORE) or play(site, "site")
+def install(site: Site, version: str) -> str:
+    return blank(site, version) or problem_of(site.play("site"))
 
 
 def replace_nodes(site: Site) -> str:
     for name in REPLACED:
-        nodes.remove(site.settings, [name])
-        nodes.up(site.settings, [name])
-        if problem := play(site, "replace_node", "-e", f"nodes={name}"):
+        nodes.recreate(site.settings, [name])
+        if problem := problem_of(site.play("replace_node", "-e", f"nodes={name}")):
             return f"{name}: {problem}"
     return ""
 
@@ -83,16 +78,12 @@ def in_effect(site: Site) -> str:
     return "; ".join(filter(None, (module.in_effect(site) for module in SETTINGS)))
 
 
-def install_small(site: Site) -> str:
-    return blank(site, KUBE_VERSION) or play(site, "site")
-
-
 def groups(site: Site) -> dict[int, Steps]:
     fresh = ("fresh machines", partial(blank, site, KUBE_VERSION))
     small = Site(site.settings, BESIDE_A_VM, site.work)
     small.minutes = MINUTES
     return {
-        1: [("`site` installs the cluster", partial(install, site))],
+        1: [("`site` installs the cluster", partial(install, site, KUBE_VERSION_BEFORE))],
         2: operations_outage.steps(site),
         4: operations_stopped.steps(site),
         7: operations_outage.guard_steps(site),
@@ -111,7 +102,7 @@ def groups(site: Site) -> dict[int, Steps]:
             ("`replace_node` replaces a control plane and a worker", partial(replace_nodes, site)),
             ("every setting is in effect after the replacements", partial(in_effect, site)),
         ],
-        84: [("`site` installs one control plane", partial(install_small, small)), *operations_vm.steps(small)],
+        84: [("`site` installs one control plane", partial(install, small, KUBE_VERSION)), *operations_vm.steps(small)],
         88: [("the VM is removed", partial(operations_vm.remove, small))],
         90: [fresh, *operations_kubelet.fresh_steps(site)],
         95: [fresh, *operations_inputs.fresh_steps(site)],

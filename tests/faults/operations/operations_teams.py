@@ -12,7 +12,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -173,14 +173,14 @@ def installed_runner(site: Site) -> Path:
     return target
 
 
-def through_runner(site: Site, playbook: str, variables: Mapping[str, Any], record: str = "") -> str:
+def through_runner(site: Site, playbook: str, record: str = "") -> str:
     """Run a playbook as AWX does, from a read-only mount. record: a pattern for a file that the run must write."""
     with tempfile.TemporaryDirectory() as name:
         folder, before = Path(name), lease(site).get("leaseTransitions", 0)
         project = fresh_project(site, folder)
         (project / "job.yml").write_text(json.dumps([{"import_playbook": f"quorum.kubeadm.{playbook}"}]))
         (folder / "job" / "env").mkdir(parents=True)
-        (folder / "job" / "env" / "extravars").write_text(json.dumps(variables))
+        (folder / "job" / "env" / "extravars").write_text(json.dumps(variables_of(site)))
         environment = other_controller(project, folder / "home") | {"PYTHONPATH": str(installed_runner(site))}
         environment["PATH"] = os.pathsep.join(filter(None, (site.programs, environment["PATH"])))
         runner = [sys.executable, "-m", "ansible_runner", "run", str(folder / "job"), "--playbook", "job.yml"]
@@ -206,23 +206,19 @@ def upgrade_through_runner(site: Site) -> str:
     if site.version == KUBE_VERSION:
         return f"the cluster runs {KUBE_VERSION} already"
     old, site.version = site.version, KUBE_VERSION
-    problem = through_runner(site, "upgrade", variables_of(site), "quorum-kubeadm/records/*/upgrades/*.md")
+    problem = through_runner(site, "upgrade", "quorum-kubeadm/records/*/upgrades/*.md")
     versions = set(site.kubectl("get", "nodes", "-o", "jsonpath={..kubeletVersion}").split())
     if problem or versions != {f"v{KUBE_VERSION}"}:
         return problem or f"the nodes run {sorted(versions)}"
     return Passed(f"{old} to {KUBE_VERSION}")
 
 
-def site_through_runner(site: Site) -> str:
-    return through_runner(site, "site", variables_of(site))
-
-
 def steps(site: Site) -> list[tuple[str, StepAction]]:
     return [
-        (name, partial(action, site))
-        for name, action in (
-            ("`kubeconfig` issues, merges, lists and revokes credentials from a fresh clone", user_credentials),
-            ("the run lock refuses a second controller through a jump host", lock_through_a_jump_host),
-            ("`site` runs through ansible-runner from a read-only project", site_through_runner),
-        )
+        (
+            "`kubeconfig` issues, merges, lists and revokes credentials from a fresh clone",
+            partial(user_credentials, site),
+        ),
+        ("the run lock refuses a second controller through a jump host", partial(lock_through_a_jump_host, site)),
+        ("`site` runs through ansible-runner from a read-only project", partial(through_runner, site, "site")),
     ]

@@ -62,7 +62,7 @@ class CalicoSteps:
     def deploy(self) -> None:
         """Run the servers and clients, with a policy that allows only the friends."""
         image, service = self.cluster.image, {"selector": {"app": SERVER}, "ports": [{"port": PORT}]}
-        self.cluster.site.apply(
+        self.site.apply(
             api_object("v1", "Namespace", NAMESPACE),
             api_object("v1", "Service", SERVER, NAMESPACE, spec=service),
             policy([FRIEND]),
@@ -125,20 +125,17 @@ class CalicoSteps:
         if problem := self.admits(*CLIENTS):
             return f"without a policy: {problem}"
         for allowed in ((), (FRIEND,)):
-            self.cluster.site.apply(policy(allowed))
+            self.site.apply(policy(allowed))
             if problem := self.admits(*allowed):
                 return f"with a policy for {list(allowed)}: {problem}"
         remote = next(pod.address for pod in self.pods() if pod.node != WORKER)
         route = self.site.on(WORKER, "ip", "route", "get", remote)
         return "" if "dev vxlan.calico" in route else f"the traffic is not encapsulated: {route}"
 
-    def unchanged(self) -> str:
-        return problem_of(self.cluster.site.play("site.yml"), unchanged=True)
-
     def replace(self) -> str:
         self.deploy()
         LossCampaign(self.site).cut_off(WORKER, blank=[WORKER])()
-        return problem_of(self.cluster.site.play(REPLACE, "-e", f"nodes={WORKER}")) or self.admits(FRIEND)
+        return problem_of(self.site.play(REPLACE, "-e", f"nodes={WORKER}")) or self.admits(FRIEND)
 
     def upgrade(self) -> str:
         kubelets = self.cluster.field(NAMESPACE, "nodes", ".items[*].status.nodeInfo.kubeletVersion")
@@ -149,7 +146,7 @@ class CalicoSteps:
         self.site.version = KUBE_VERSION
         # This builds the new version's bundle.
         self.cluster.add(())
-        upgraded = self.cluster.site.play(UPGRADE, "-e", "allow_downtime=true")
+        upgraded = self.site.play(UPGRADE, "-e", "allow_downtime=true")
         if problem := problem_of(upgraded) or self.admits(FRIEND):
             return problem
         self.site.kubectl("-n", NAMESPACE, "delete", "daemonsets", "--all")
@@ -161,10 +158,10 @@ class CalicoSteps:
         if "vxlan.calico" not in search.left("w1"):
             return "the search for leftovers does not find Calico on a running node"
         self.deploy()
-        if problem := problem_of(self.cluster.site.play("remove_node", *node)):
+        if problem := problem_of(self.site.play("remove_node", *node)):
             return problem
         left = search.left(WORKER)
-        return problem_of(self.cluster.site.play(ADD, *node)) or left or self.admits(FRIEND)
+        return problem_of(self.site.play(ADD, *node)) or left or self.admits(FRIEND)
 
 
 def steps(cluster: SuppliedCluster) -> Steps:
@@ -172,7 +169,7 @@ def steps(cluster: SuppliedCluster) -> Steps:
     return [
         ("`site` builds a cluster with Calico, and `verify` passes", calico.install),
         ("a NetworkPolicy denies all clients, then allows one, across nodes and through a Service", calico.enforce),
-        ("`site` again: nothing changes", calico.unchanged),
+        ("`site` again: nothing changes", cluster.unchanged),
         ("`replace_node` of a dead worker: the policy is enforced on the new one", calico.replace),
         ("`upgrade` to the next minor version: the policy is enforced for old and new pods", calico.upgrade),
         ("`remove_node` leaves none of Calico's network state, and `add_nodes` takes the machine back", calico.remove),

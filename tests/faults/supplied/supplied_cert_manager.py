@@ -23,7 +23,7 @@ from tests.faults.supplied.acme_server import LIFETIME_SECONDS, AcmeServer
 from tests.faults.supplied.supplied_cluster import SuppliedCluster
 from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.objects import Object, api_object
-from tests.faults.support.steps import Passed, problem_of, refused
+from tests.faults.support.steps import Passed, refused
 
 NAME = "cert-manager"
 API = "cert-manager.io/v1"
@@ -119,7 +119,7 @@ class Certificates:
         return path
 
     def deploy(self) -> None:
-        self.cluster.site.apply(*application(self.cluster.image), *ca_ingress())
+        self.site.apply(*application(self.cluster.image), *ca_ingress())
 
     def responds(self, host: str, root: Callable[[], Path], other_root: Callable[[], Path]) -> str:
         """The application must respond to a client that trusts only `root`, and to none that trusts only the other."""
@@ -155,11 +155,8 @@ class Certificates:
     def gateway(self) -> str:
         if problem := self.cluster.install(["gateway-api"]):
             return problem
-        self.cluster.site.apply(*application(self.cluster.image), *acme_gateway())
+        self.site.apply(*application(self.cluster.image), *acme_gateway())
         return self.from_acme(GATEWAY_HOST)
-
-    def unchanged(self) -> str:
-        return problem_of(self.cluster.site.play("site.yml"), unchanged=True)
 
     def removed(self) -> str:
         if NAME not in self.cluster.records() and (problem := self.install()):
@@ -185,6 +182,6 @@ def steps(cluster: SuppliedCluster) -> Steps:
         ("the manual's Ingress is served with an ACME certificate, after an HTTP-01 challenge", group.from_acme),
         ("both certificates are renewed automatically, and Traefik serves the new ones", group.renewed),
         ("`site` adds Gateway API, and a Gateway is served with an ACME certificate", group.gateway),
-        ("`site` again with cert-manager: nothing changes", group.unchanged),
+        ("`site` again with cert-manager: nothing changes", cluster.unchanged),
         ("`remove_addon` refuses while certificates exist, and then removes cert-manager", group.removed),
     ]

@@ -40,7 +40,7 @@ class SuppliedCluster(AddonCampaign):
     later_versions = ()
 
     def __init__(self, site: Site, only: Collection[int] = (), *, reuse: bool = False) -> None:
-        super().__init__(site, only, reuse=reuse)
+        super().__init__(site, reuse=reuse)
         self.built = reuse and (site.inventory / ".kube" / "config").exists()
         self.network = selected_network(site.inventory, built=self.built)
         needs_older = not only or not OLDER_STEPS.isdisjoint(only)

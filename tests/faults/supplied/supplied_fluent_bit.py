@@ -56,7 +56,7 @@ class FluentBitSteps:
         spec = {"restartPolicy": "Never", "containers": [{"name": "writer", "image": self.cluster.image, "args": args}]}
         pod = api_object("v1", "Pod", name, NAMESPACE, spec=spec)
         pod["metadata"] |= metadata
-        self.cluster.site.apply(api_object("v1", "Namespace", NAMESPACE), pod)
+        self.site.apply(api_object("v1", "Namespace", NAMESPACE), pod)
         return name
 
     def arrived(self, fields: Mapping[str, str]) -> dict[str, Any]:

@@ -55,7 +55,7 @@ class KyvernoSteps:
         """Install Kyverno if it is missing, enforce the policy, and run the step."""
         if self.cluster.records().get(NAME) != "applied" and (problem := self.install()):
             return problem
-        self.cluster.site.apply(pod_policy(UNPRIVILEGED))
+        self.site.apply(pod_policy(UNPRIVILEGED))
         self.cluster.wait("The policy", lambda: not self.cluster.policy())
         return step()
 
@@ -63,7 +63,7 @@ class KyvernoSteps:
         failure_policy = self.cluster.field(NAME, RESOURCE_WEBHOOK, ".webhooks[*].failurePolicy").split()
         if "Fail" not in failure_policy:
             return f"no webhook fails closed: {failure_policy}"
-        self.cluster.site.apply(api_object("v1", "Namespace", EXEMPT))
+        self.site.apply(api_object("v1", "Namespace", EXEMPT))
         self.cluster.wait("Its ServiceAccount", partial(self.cluster.field, EXEMPT, "sa/default", ".metadata.name"))
         problem = self.cluster.denial(EXEMPT, "--privileged") or self.cluster.denial(NAME, "--privileged")
         self.site.kubectl("delete", "namespace", EXEMPT, "--wait=false")
@@ -86,7 +86,7 @@ class KyvernoSteps:
 
     def weaken_policy(self) -> None:
         """The webhook stays, so the restore both starts and ends under it."""
-        self.cluster.site.apply(pod_policy("true"))
+        self.site.apply(pod_policy("true"))
         self.cluster.wait("The weakened policy", lambda: not self.cluster.denial("default", "--privileged"))
 
     def remove(self) -> str:

@@ -89,11 +89,11 @@ class MetricsSteps:
         inside(self.lab, self.site.admin, f"systemctl stop {UNIT}; rm -rf {FOLDER}")
 
     def install(self, name: str, **settings: str) -> str:
-        self.cluster.site.apply(*application(self.cluster.image, 0))
+        self.site.apply(*application(self.cluster.image, 0))
         return self.cluster.install([name], {name: {"prometheus_url": self.start_prometheus(), **settings}})
 
     def scale(self, length: int, replicas: int) -> None:
-        self.cluster.site.apply(*application(self.cluster.image, length))
+        self.site.apply(*application(self.cluster.image, length))
 
         def is_scaled() -> bool:
             self.discover_pods()

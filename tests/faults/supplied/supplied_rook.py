@@ -62,7 +62,7 @@ class RookSteps:
     def create_claim(self) -> None:
         spec = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "2Gi"}}}
         claim = api_object("v1", "PersistentVolumeClaim", CLAIM, NAMESPACE, spec=spec)
-        self.cluster.site.apply(api_object("v1", "Namespace", NAMESPACE), claim)
+        self.site.apply(api_object("v1", "Namespace", NAMESPACE), claim)
         self.cluster.wait("The volume", lambda: self.cluster.field(NAMESPACE, f"pvc/{CLAIM}", ".spec.volumeName"))
 
     def delete_pod(self, name: str) -> None:
@@ -97,9 +97,6 @@ class RookSteps:
         settings = {"nodes": storage, "fuse": True, "default_class": True, "osd_memory": "2Gi"}
         return self.cluster.install([ADDON], {ADDON: settings})
 
-    def unchanged(self) -> str:
-        return problem_of(self.cluster.site.play("site.yml"), unchanged=True)
-
     def node_lost(self) -> str:
         self.start_writer(FIRST)
         written = self.log("writer")
@@ -114,7 +111,7 @@ class RookSteps:
         self.cluster.wait(f"The loss of the OSD on {FIRST}", lambda: self.ready_osds() == len(STORAGE_NODES) - 1)
         for names in (f"{SECOND},{THIRD}", SECOND):
             options = f"nodes={names} drain_policy=force addon_gates_skip={ADDON} drain_wait_seconds=10"
-            run = self.cluster.site.play("remove_node", "-e", options)
+            run = self.site.play("remove_node", "-e", options)
             if problem := refused(run, "the last copy", f"down on {FIRST}"):
                 return f"{names}: {problem}"
         faults.start(self.lab, [FIRST])
@@ -133,7 +130,7 @@ class RookSteps:
     def reboot(self) -> str:
         self.start_writer(THIRD)
         options = f"nodes={FIRST},{SECOND} {self.status_hook('before')} {self.status_hook('after')}"
-        run = self.cluster.site.play("reboot", "-e", options)
+        run = self.site.play("reboot", "-e", options)
         written, phase = self.log("writer"), self.phase("writer")
         self.delete_pod("writer")
         if problem := problem_of(run) or ("" if phase == "Running" else "a write failed"):
@@ -165,7 +162,7 @@ def steps(cluster: SuppliedCluster) -> Steps:
     rook = RookSteps(cluster)
     return [
         ("`site` adds a third worker and Rook with three OSDs, and `verify` shares a volume", rook.install),
-        ("`site` again with Rook: nothing changes", rook.unchanged),
+        ("`site` again with Rook: nothing changes", cluster.unchanged),
         ("a node loses power while it writes, and another node reads its files", rook.node_lost),
         ("while that node is down, `remove_node` refuses the other storage nodes, even with force", rook.last_copies),
         ("`reboot` of two storage nodes waits for Ceph's recovery, and no write fails", rook.reboot),
