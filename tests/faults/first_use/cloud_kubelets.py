@@ -8,14 +8,13 @@ from __future__ import annotations
 import base64
 import ipaddress
 import json
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from cryptography import x509
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from lab import quick_start
-from lab.errors import LabError
-from lab.shell import wait_for
 from tests.csr_maker import CsrCase, subject_of
 from tests.e2e.support import Site
 
@@ -35,14 +34,6 @@ def shell(site: Site, node: str, script: str) -> str:
 
 def kubectl(site: Site, words: str) -> str:
     return shell(site, PLANE, f"{KUBECTL}/admin.conf {words}")
-
-
-def becomes_true(condition: Callable[[], object], seconds: float) -> bool:
-    try:
-        wait_for("the condition", lambda: bool(condition()), seconds, pause=1)
-    except LabError:
-        return False
-    return True
 
 
 def logs_problem(site: Site, node: str) -> str:
@@ -87,7 +78,7 @@ def timer_approves_only_known_addresses(site: Site) -> str:
     """Leaves the cluster healthy, with no pending request and no failed unit."""
     site.on(WORKER, "sh", "-c", f"rm {CERTIFICATE} && systemctl restart kubelet")
     try:
-        if not becomes_true(lambda: pending(site), 40):
+        if polling.wait(lambda: not pending(site), 40):
             return f"the kubelet of {WORKER} has not requested a certificate"
         if not logs_problem(site, WORKER):
             return "kubectl logs works although the kubelet has no certificate"
@@ -97,8 +88,8 @@ def timer_approves_only_known_addresses(site: Site) -> str:
         journal = shell(site, PLANE, f"journalctl -u {UNIT} -n 12 -o cat")
         if pending(site) != {FOREIGN} or result == "success":
             return f"the timer's result is {result}, and it has left {sorted(pending(site))} pending: {journal}"
-        if not becomes_true(lambda: not logs_problem(site, WORKER), 30):
-            return logs_problem(site, WORKER)
+        if problem := polling.wait(lambda: logs_problem(site, WORKER), 30):
+            return problem
     finally:
         kubectl(site, f"delete csr {FOREIGN} --ignore-not-found")
         result = run_timer(site)

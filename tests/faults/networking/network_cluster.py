@@ -7,11 +7,11 @@ from __future__ import annotations
 
 import gzip
 import platform
-import time
 from collections.abc import Callable, Collection, Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.urls import bracketed, host_port
 from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import CILIUM, FLANNEL
 from lab import cilium
@@ -140,14 +140,13 @@ class NetworkCluster:
 
     def unreached(self) -> str:
         """Probe the Service and each pod from every node. Returns the failures, or ""."""
-        deadline = time.monotonic() + REACHED_SECONDS
-        while True:
+        for _attempt in polling.attempts(REACHED_SECONDS, 2.0):
             service = self.site.get("service", NAME)
             pods = self.site.get("pods", "-l", f"app={NAME}")["items"]
             asked = urls(service, pods)
             nodes = [name for name in self.site.cluster.names if not name.startswith("lb")]
             failed = {name: self.site.on(name, "python3", "-c", ASK, *asked) for name in nodes}
             told = [f"{name}: {' '.join(text.split())}" for name, text in failed.items() if text]
-            if not told or time.monotonic() > deadline:
-                return "; ".join(told) or missing_families(asked, self.site.settings.family)
-            time.sleep(2)
+            if not told:
+                return missing_families(asked, self.site.settings.family)
+        return "; ".join(told)

@@ -11,8 +11,6 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import time
-from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -20,6 +18,7 @@ from typing import Any
 import yaml
 from kubernetes import client, config
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from lab.inventory import SSH_ARGS
 from lab.settings import CHECKOUT
 from lab.shell import output
@@ -34,15 +33,6 @@ ANSIBLE_CFG = "[defaults]\nforks = 50\ninterpreter_python = /usr/bin/python3\n[c
 ADMIN_KUBECONFIG = ".kube/config"
 # The shortest playbook that takes the lock.
 LOCKING = "quorum.kubeadm.approve_serving_certificates"
-
-
-def soon(condition: Callable[[], object], seconds: float) -> bool:
-    deadline = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(1)
-    return True
 
 
 def pods_status(kubeconfig: Path, namespace: str) -> int:
@@ -110,7 +100,7 @@ def user_credentials(site: Site) -> str:
         if problem := play(action="revoke") or play(role="view", file=second, merge=True):
             return problem
         # An API server caches a successful authentication for 10 s.
-        if not soon(lambda: pods_status(first, "default") == 401, 15):
+        if polling.wait(lambda: pods_status(first, "default") != 401, 15):
             return "the revoked credential still authenticates"
         return merged_and_listed(site, second) or play(action="revoke") or " ".join(credentials_in(inventory))
 
@@ -145,17 +135,17 @@ def lock_through_a_jump_host(site: Site) -> str:
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log,
             )  # fmt: skip
         try:
-            soon(lambda: first.poll() is not None or lease(site).get("holderIdentity"), 180)
+            polling.wait(lambda: first.poll() is None and not lease(site).get("holderIdentity"), 180)
             taken = lease(site)
             second = run_in_time([str(PLAYBOOK), LOCKING, *words], other_controller(project, folder / "bob"), 300)
-            renewed = soon(lambda: lease(site).get("renewTime") != taken.get("renewTime"), 30)
+            is_stale = polling.wait(lambda: lease(site).get("renewTime") == taken.get("renewTime"), 30)
         finally:
             (folder / "finish").touch()
             first.wait()
         text = (folder / "first.log").read_text()
         problems = {
             f"the first run failed: {first_errors(text)}": first.returncode,
-            f"the first run did not hold and renew the Lease: {text[-2000:]}": not renewed,
+            f"the first run did not hold and renew the Lease: {text[-2000:]}": is_stale,
             f"the second run was not refused: {second.stdout[-2000:]}": not second.returncode
             or "playbook hold.yml" not in " ".join(second.stdout.split()),
             "the Lease was not released": lease(site).get("holderIdentity"),

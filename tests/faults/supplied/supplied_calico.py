@@ -8,9 +8,10 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import NamedTuple
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from lab.errors import LabError
 from lab.podman import exec_argv
-from lab.shell import parallel, run, wait_for
+from lab.shell import parallel, run
 from tests.e2e.observer import ADMIN_CONF
 from tests.faults.addons.addons import SECONDS
 from tests.faults.install.reset import ResetCampaign
@@ -108,11 +109,7 @@ class CalicoSteps:
 
     def admits(self, *allowed: str) -> str:
         """Wait until exactly these clients reach the servers. Returns the problem, or ""."""
-        try:
-            wait_for("The policy", lambda: not self.violations(allowed), SETTLE_SECONDS, 2.0)
-        except LabError as exc:
-            return "; ".join([str(exc), *self.violations(allowed)])
-        return ""
+        return "; ".join(polling.wait(lambda: self.violations(allowed), SETTLE_SECONDS, 2.0))
 
     def install(self) -> str:
         if self.cluster.network != CALICO:
