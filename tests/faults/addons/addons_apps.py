@@ -16,7 +16,7 @@ from typing import Any
 import yaml
 
 from lab.settings import CHECKOUT
-from tests.faults.support.objects import Object, api_object
+from tests.faults.support.objects import Object, api_object, pod_controller
 
 EXAMPLE = CHECKOUT / "docs" / "examples" / "file-store.yml"
 EXAMPLE_HOST = "store.apps.example.com"
@@ -25,29 +25,11 @@ BOUNDARY = "quorum-kubeadm-upload"
 HTTP_SECONDS = 30.0
 
 
-def _pods(name: str, containers: list[Object], **spec: Any) -> Object:
-    template = {"metadata": {"labels": {"app": name}}, "spec": {"containers": containers, **spec}}
-    return {"selector": {"matchLabels": {"app": name}}, "template": template}
-
-
-def _server(name: str, image: str, args: list[str], port: int, **fields: Any) -> Object:
-    probe = {"tcpSocket": {"port": port}, "periodSeconds": 1}
-    return {"name": name, "image": image, "args": args, "readinessProbe": probe, **fields}
-
-
-def _service(name: str, ports: dict[str, int], **spec: Any) -> Object:
-    rows = [{"name": label, "port": port} for label, port in ports.items()]
-    return api_object("v1", "Service", name, name, spec={"selector": {"app": name}, "ports": rows, **spec})
-
-
-def _ingress(name: str, host: str, paths: dict[str, int]) -> Object:
-    """An Ingress without a class, so that it depends on the default IngressClass."""
-    rows = [
-        {"path": path, "pathType": "Prefix", "backend": {"service": {"name": name, "port": {"number": port}}}}
-        for path, port in paths.items()
-    ]
-    rules = [{"host": host, "http": {"paths": rows}}]
-    return api_object("networking.k8s.io/v1", "Ingress", name, name, spec={"rules": rules})
+def ingress(name: str, namespace: str, host: str, service: str, port: int, path_type: str, **spec: Any) -> Object:
+    """An Ingress for /hostname. It has no class, so that it depends on the default IngressClass."""
+    backend = {"service": {"name": service, "port": {"number": port}}}
+    rule = {"host": host, "http": {"paths": [{"path": "/hostname", "pathType": path_type, "backend": backend}]}}
+    return api_object("networking.k8s.io/v1", "Ingress", name, namespace, spec={"rules": [rule], **spec})
 
 
 def file_store(image: str, host: str) -> list[Object]:
@@ -68,15 +50,18 @@ def route(name: str, host: str) -> Object:
 
 def load_balancer(name: str) -> Object:
     """A second Service for the application in the namespace `name`."""
-    service = _service(name, {"writer": 8080}, type="LoadBalancer")
-    return {**service, "metadata": {"name": "direct", "namespace": name}}
+    spec = {"selector": {"app": name}, "ports": [{"name": "writer", "port": 8080}], "type": "LoadBalancer"}
+    return api_object("v1", "Service", "direct", name, spec=spec)
 
 
 def rollout(name: str, image: str, host: str, *, broken: bool) -> list[Object]:
     """A namespace with a Rollout of two pods. The broken version listens on the wrong port."""
     args = ["netexec", f"--http-port={9090 if broken else 8080}", "--udp-port=-1"]
+    probe = {"tcpSocket": {"port": 8080}, "periodSeconds": 1}
+    container = {"name": "web", "image": image, "args": args, "readinessProbe": probe}
+    pod = {"containers": [container], "terminationGracePeriodSeconds": 1}
     spec = {
-        **_pods(name, [_server("web", image, args, 8080)], terminationGracePeriodSeconds=1),
+        **pod_controller("Deployment", name, pod)["spec"],
         "replicas": 2,
         "strategy": {"canary": {"maxSurge": 1, "maxUnavailable": 0, "steps": [{"setWeight": 50}]}},
         "progressDeadlineSeconds": 20 if broken else 600,
@@ -85,8 +70,10 @@ def rollout(name: str, image: str, host: str, *, broken: bool) -> list[Object]:
     return [
         api_object("v1", "Namespace", name),
         api_object("argoproj.io/v1alpha1", "Rollout", name, name, spec=spec),
-        _service(name, {"web": 8080}),
-        _ingress(name, host, {"/hostname": 8080}),
+        api_object(
+            "v1", "Service", name, name, spec={"selector": {"app": name}, "ports": [{"name": "web", "port": 8080}]}
+        ),
+        ingress(name, name, host, name, 8080, "Prefix"),
     ]
 
 

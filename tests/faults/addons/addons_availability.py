@@ -28,8 +28,9 @@ from lab.background import repeating
 from lab.releases import release
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
+from tests.faults.addons.addons_apps import ingress
 from tests.faults.monitoring.drills import ALLOWED, FEW_REQUESTS, play_drill
-from tests.faults.support.objects import Object, pod_controller
+from tests.faults.support.objects import Object, api_object, pod_controller
 from tests.faults.support.steps import Passed, StepAction, problem_of
 from tests.faults.support.web_traffic import WebTraffic
 from tests.lanes import KUBE_VERSION
@@ -44,10 +45,6 @@ HOLD_SECONDS = 30.0
 WORKERS, WORKER_CPUS = ("w1", "w2"), 0.4
 
 
-def manifest(api_version: str, kind: str, name: str, spec: Object, namespace: str = NAMESPACE) -> Object:
-    return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, "namespace": namespace}, "spec": spec}
-
-
 def application(image: str) -> list[Object]:
     """Two replicas with a disruption budget. agnhost exits at once on SIGTERM, so it needs the documented hook."""
     labels = {"app": NAME}
@@ -59,13 +56,13 @@ def application(image: str) -> list[Object]:
         **agnhost.pod_spec({**agnhost.container(NAME, image), "readinessProbe": probe, "lifecycle": lifecycle}),
         "affinity": {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [apart]}},
     }
-    path = {"path": PATH, "pathType": "Exact", "backend": {"service": {"name": NAME, "port": {"number": 80}}}}
+    service = {"selector": labels, "ports": [{"port": 80, "targetPort": agnhost.PORT}]}
     return [
-        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}},
+        api_object("v1", "Namespace", NAMESPACE),
         pod_controller("Deployment", NAME, pod, NAMESPACE, replicas=2),
-        manifest("policy/v1", "PodDisruptionBudget", NAME, {"minAvailable": 1, "selector": selector}),
-        manifest("v1", "Service", NAME, {"selector": labels, "ports": [{"port": 80, "targetPort": agnhost.PORT}]}),
-        manifest("networking.k8s.io/v1", "Ingress", NAME, {"rules": [{"host": HOST, "http": {"paths": [path]}}]}),
+        api_object("policy/v1", "PodDisruptionBudget", NAME, NAMESPACE, spec={"minAvailable": 1, "selector": selector}),
+        api_object("v1", "Service", NAME, NAMESPACE, spec=service),
+        ingress(NAME, NAMESPACE, HOST, NAME, 80, "Exact"),
     ]
 
 
@@ -193,7 +190,7 @@ class HeldBackup:
             "hooks": {"resources": [{"name": "hold", "pre": [hook]}]},
             "ttl": "1h",
         }
-        api.apply(manifest("velero.io/v1", "Backup", self._name, spec, "velero"))
+        api.apply(api_object("velero.io/v1", "Backup", self._name, "velero", spec=spec))
         wait_for("the backup to start", self.is_running, READY_SECONDS)
 
     def is_running(self) -> bool:

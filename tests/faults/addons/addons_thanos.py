@@ -31,8 +31,9 @@ from lab import s3, thanos
 from lab.errors import LabError
 from lab.shell import output, parallel
 from tests.e2e.support import Site
-from tests.faults.addons.addons_availability import connect, manifest
+from tests.faults.addons.addons_availability import connect
 from tests.faults.monitoring.alert_faults import WITH_ADDONS
+from tests.faults.support.objects import api_object
 from tests.faults.support.steps import Passed, StepAction, eventually
 from tests.monitoring.monitor import FIRING, RATE, RULES, SHORTEST_RATE, Monitor, unfilled
 from tests.promtool import promtool
@@ -292,7 +293,7 @@ def check_now(site: Site) -> None:
 def without_pods(site: Site, namespace: str) -> Iterator[None]:
     """Delete a namespace's pods, and block their replacements with a quota. The add-on's objects do not change."""
     api, kubectl = connect(site), partial(site.kubectl, "-n", namespace)
-    api.apply(manifest("v1", "ResourceQuota", "no-pods", {"hard": {"pods": "0"}}, namespace))
+    api.apply(api_object("v1", "ResourceQuota", "no-pods", namespace, spec={"hard": {"pods": "0"}}))
     try:
         settle(lambda: "" if kubectl("get", "quota/no-pods", "-o", "jsonpath={.status.hard}") else "no quota status")
         kubectl("delete", "pods", "--all")
@@ -313,13 +314,13 @@ def failing_schedule(site: Site) -> Iterator[Callable[[], None]]:
 
     def back_up() -> None:
         # `velero backup create --from-schedule` sets this label.
-        backup = manifest("velero.io/v1", "Backup", name, template, "velero")
+        backup = api_object("velero.io/v1", "Backup", name, "velero", spec=template)
         backup["metadata"]["labels"] = {SCHEDULE_LABEL: SCHEDULE}
         api.apply(backup)
         settle(not_completed)
 
     spec = {"schedule": "@every 1m", "template": {**template, "storageLocation": "missing"}}
-    api.apply(manifest("velero.io/v1", "Schedule", SCHEDULE, spec, "velero"))
+    api.apply(api_object("velero.io/v1", "Schedule", SCHEDULE, "velero", spec=spec))
     try:
         yield back_up
     finally:

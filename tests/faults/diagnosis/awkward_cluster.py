@@ -19,12 +19,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import agnhost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, node_path, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import replicas
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_manifests import NAMESPACES, PROBE_SELECTOR
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.proof_sandbox import manifest
 from lab.errors import LabError
 from lab.releases import release
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
-from tests.faults.support.objects import Object
+from tests.faults.support.objects import Object, api_object
 
 NAME = "awkward"
 FULL, CORDONED, TAINTED = "w1", "cp3", ("w1", "cp2")
@@ -32,8 +31,8 @@ FULL, CORDONED, TAINTED = "w1", "cp3", ("w1", "cp2")
 READY_OUTSIDER, DEAD_OUTSIDER = "virtual-ready", "virtual-dead"
 LIMITS = {"type": "Container", "min": {"cpu": "50m", "memory": "32Mi"}, "maxLimitRequestRatio": {"memory": "2"}}
 POLICIES = (
-    manifest("v1", "LimitRange", NAME, spec={"limits": [LIMITS]}),
-    manifest(
+    api_object("v1", "LimitRange", NAME, spec={"limits": [LIMITS]}),
+    api_object(
         "networking.k8s.io/v1", "NetworkPolicy", NAME, spec={"podSelector": {}, "policyTypes": ["Ingress", "Egress"]}
     ),
 )
@@ -75,16 +74,18 @@ class AwkwardCluster:
     @contextmanager
     def arranged(self) -> Iterator[None]:
         with self._undo:
-            self._create(manifest("v1", "Namespace", NAME))
+            self._create(api_object("v1", "Namespace", NAME))
             self._arrange_nodes()
             self._arrange_pods()
             for policy in POLICIES:
                 self._create(in_namespace(policy, NAME))
                 self._create(in_namespace(policy, "default"))
             external = {"type": "ExternalName", "externalName": "policy.awkward.invalid"}
-            self._create(in_namespace(manifest("v1", "Service", "policy", spec=external), NAME))
+            self._create(api_object("v1", "Service", "policy", NAME, spec=external))
             self._create(
-                manifest("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", NAME, webhooks=[WEBHOOK])
+                api_object(
+                    "admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", NAME, webhooks=[WEBHOOK]
+                )
             )
             pool = self._undo.enter_context(ThreadPoolExecutor())
             for task in (self._stamp_new_namespaces, self._keep_outsider_ready):
@@ -115,7 +116,7 @@ class AwkwardCluster:
         for name in (READY_OUTSIDER, DEAD_OUTSIDER):
             self._undo.callback(kubectl, "delete", "pods", "-A", "--force", f"--field-selector=spec.nodeName={name}")
             status = {key: template[key] for key in ("capacity", "allocatable", "nodeInfo")}
-            node = manifest(
+            node = api_object(
                 "v1", "Node", name, spec={"taints": [{"key": "virtual", "effect": "NoSchedule"}]}, status=status
             )
             node["metadata"]["labels"] = {"kubernetes.io/os": "linux"}
@@ -141,12 +142,10 @@ class AwkwardCluster:
             raise LabError(f"These pods have not reached their phase: {late}")
 
     def _pod(self, name: str, node: str, command: str, millicores: int = 10) -> Object:
-        image = f"registry.k8s.io/e2e-test-images/agnhost:{release(self.site.version).agnhost}"
+        image = release(self.site.version).test_image
         resources = {"requests": {"cpu": f"{millicores}m"}}
         spec = agnhost.pod_spec({**agnhost.container(name, image), "args": [command], "resources": resources})
-        return in_namespace(
-            manifest("v1", "Pod", name, spec={**spec, "nodeName": node, "restartPolicy": "Never"}), NAME
-        )
+        return api_object("v1", "Pod", name, NAME, spec={**spec, "nodeName": node, "restartPolicy": "Never"})
 
     def _stamp_new_namespaces(self) -> None:
         """Imitate a policy engine such as Kyverno."""

@@ -10,10 +10,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, Shell, read_step
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.proof_sandbox import manifest
 from tests.faults.diagnosis.awkward_cluster import WEBHOOK
 from tests.faults.diagnosis.diagnosis import Row
 from tests.faults.diagnosis.diagnosis_faults import Script, created, kubectl, on
+from tests.faults.support.objects import api_object
 
 GPU, MEMLOCK = "/etc/containerd/conf.d/99-nvidia.toml", "/etc/systemd/system/containerd.service.d/memlock.conf"
 GPU_RUNTIME = """version = 3
@@ -71,7 +71,7 @@ DIFFERENCES = (
         "a webhook",
         "team-policy",
         created(
-            manifest(
+            api_object(
                 "admissionregistration.k8s.io/v1",
                 "ValidatingWebhookConfiguration",
                 "team-policy",

@@ -22,6 +22,7 @@ from tests.faults.first_use import cloud_kubelets, cloud_vms
 from tests.faults.first_use.cloud_stranger import CLOSED, NODE, PUBLISHED, unless_reaches
 from tests.faults.support import numbered_steps
 from tests.faults.support.numbered_steps import NumberedStep
+from tests.faults.support.objects import api_object
 from tests.faults.support.steps import Passed, eventually, problem_of
 from tests.lanes import KUBE_VERSION
 
@@ -61,12 +62,7 @@ UNPROTECTED = {
     "kube_control_plane_authentication": {},
     "kube_control_plane_pod_security": {},
 }
-POLICY = {
-    "apiVersion": "networking.k8s.io/v1",
-    "kind": "NetworkPolicy",
-    "metadata": {"name": "deny"},
-    "spec": {"podSelector": {}},
-}
+POLICY = api_object("networking.k8s.io/v1", "NetworkPolicy", "deny", spec={"podSelector": {}})
 
 
 def lacks(text: str, *phrases: str) -> str:

@@ -25,12 +25,11 @@ from lab.releases import RELINKED, release
 from tests.e2e import workload
 from tests.e2e.support import Site
 from tests.e2e.upgrading import members
-from tests.faults.addons.addons_apps import request
+from tests.faults.addons.addons_apps import ingress, request
 from tests.faults.networking import local_proxies_gaps, local_proxies_network, local_proxies_operations
 from tests.faults.networking.proxy_lab import PROXY, ProxyLab, changed_hosts, programs
 from tests.faults.operations.operations import SAMPLE_LESS_OFTEN
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.objects import api_object
 from tests.faults.support.steps import Passed, eventually, require
 from tests.lanes import KUBE_VERSION
 
@@ -85,10 +84,8 @@ def unanswered(lab: ProxyLab) -> str:
 
 def serve_application(lab: ProxyLab) -> str:
     """The application is deleted again, because its pods would slow down every drain."""
-    backend = {"service": {"name": workload.NAME, "port": {"number": 80}}}
-    rule = {"host": HOST, "http": {"paths": [{"path": "/hostname", "pathType": "Prefix", "backend": backend}]}}
     objects = workload.manifests(release(lab.site.version).test_image, shutdown_seconds=0)
-    objects.append(api_object("networking.k8s.io/v1", "Ingress", workload.NAME, "default", spec={"rules": [rule]}))
+    objects.append(ingress(workload.NAME, "default", HOST, workload.NAME, 80, "Prefix"))
     with lab.site.api() as api:
         for one in objects:
             api.apply(one)

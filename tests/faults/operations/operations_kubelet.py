@@ -114,7 +114,7 @@ def steps(site: Site) -> list[tuple[str, StepAction]]:
 
 def cloud_addons(site: Site) -> list[dict[str, Any]]:
     """An application, listed first, and a DaemonSet that removes the taint as a cloud controller manager does."""
-    image = f"registry.k8s.io/e2e-test-images/agnhost:{release(site.version).agnhost}"
+    image = release(site.version).test_image
     files = {"kubectl": "/usr/bin/kubectl", "kubeconfig": ADMIN_CONF}
     initialize = {
         "name": "initialize",

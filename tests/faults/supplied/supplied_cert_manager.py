@@ -55,18 +55,12 @@ def annotated(obj: Object, annotations: dict[str, str]) -> Object:
 def ca_ingress() -> list[Object]:
     """A CA issuer with a self-signed root, and a second Ingress for the application that uses it."""
     root = {"isCA": True, "commonName": "Lab CA", "secretName": "ca", "issuerRef": {"name": "self-signed"}}
-    backend = {"service": {"name": STORE, "port": {"number": 8080}}}
-    spec = {
-        "tls": [{"hosts": [CA_HOST], "secretName": "internal-tls"}],
-        "rules": [
-            {"host": CA_HOST, "http": {"paths": [{"path": "/hostname", "pathType": "Exact", "backend": backend}]}}
-        ],
-    }
+    tls = [{"hosts": [CA_HOST], "secretName": "internal-tls"}]
     return [
         api_object(API, "Issuer", "self-signed", STORE, spec={"selfSigned": {}}),
         api_object(API, "Certificate", "ca", STORE, spec=root),
         api_object(API, "Issuer", "ca", STORE, spec={"ca": {"secretName": "ca"}}),
-        annotated(api_object("networking.k8s.io/v1", "Ingress", "internal", STORE, spec=spec), FROM_CA),
+        annotated(apps.ingress("internal", STORE, CA_HOST, STORE, 8080, "Exact", tls=tls), FROM_CA),
     ]
 
 
