@@ -12,7 +12,6 @@ It needs the files that the lab cannot build (see ADDON_FILES in lab/README.md).
 from __future__ import annotations
 
 import json
-import os
 import random
 import re
 import shutil
@@ -20,7 +19,6 @@ import time
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from pathlib import Path
 from typing import Any
 
 from lab import addon_files, addons, cilium, inventory, nodes, s3
@@ -41,6 +39,7 @@ from tests.faults.support.killing import kill_when
 from tests.faults.support.numbered_steps import NumberedStep, Steps, running_version
 from tests.faults.support.objects import Object, api_object
 from tests.faults.support.steps import Passed, StepAction, problem_of, refused
+from tests.faults.vms.vm import MadeLab
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 # Two more control planes would use half a core when idle, and no add-on runs on them. Steps 52 and 53 have three.
@@ -58,14 +57,6 @@ SETUP = (
     "2 load balancers that are also the monitors, 1 control plane (3 in steps 52 and 53), 2 workers, and an S3 "
     "server outside the cluster. The images are the lab's own builds. Requests come from the lab's host."
 )
-
-
-class AddonLab(Site):
-    """A lab whose inventory is in FAULTS_INVENTORY, or where `make lab` writes that of a named lab."""
-
-    @property
-    def inventory(self) -> Path:
-        return CHECKOUT / (os.environ.get("FAULTS_INVENTORY") or f".build/lab/{self.settings.name}")
 
 
 class AddonCampaign:
@@ -481,5 +472,5 @@ class AddonCampaign:
 
 def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[NumberedStep]:
     """A lab from `make lab` can be reused, and needs `up --monitors` for the Thanos steps."""
-    lab = AddonLab(replace(site.settings, monitored=True), MACHINES, site.work)
+    lab = MadeLab(replace(site.settings, monitored=True), MACHINES, site.work)
     return numbered_steps.run(lab, AddonCampaign(lab, reuse=reuse).groups(), only)

@@ -18,7 +18,6 @@ from dataclasses import replace
 
 from lab.podman import containers
 from tests.e2e.support import Site
-from tests.faults.addons.addons import AddonLab
 from tests.faults.supplied import (
     supplied_calico,
     supplied_cert_manager,
@@ -32,6 +31,7 @@ from tests.faults.supplied import (
 from tests.faults.supplied.supplied_cluster import FLANNEL, SuppliedCluster
 from tests.faults.support import numbered_steps
 from tests.faults.support.numbered_steps import NumberedStep, Steps
+from tests.faults.vms.vm import MadeLab
 
 # The groups, by the number of their first step.
 GROUPS: dict[int, Callable[[SuppliedCluster], Steps]] = {
@@ -53,7 +53,7 @@ SETUP = (
 
 def rows(site: Site, only: Collection[int], *, reuse: bool) -> Iterator[NumberedStep]:
     """Run the steps with these numbers, or all. `reuse` means that the machines are already running."""
-    site = AddonLab(site.settings, site.cluster.names, site.work)
+    site = MadeLab(site.settings, site.cluster.names, site.work)
     cluster = SuppliedCluster(site, only, reuse=reuse)
     for step in numbered_steps.run(site, {first: GROUPS[first](cluster) for first in sorted(GROUPS)}, only):
         if cluster.network == FLANNEL:
