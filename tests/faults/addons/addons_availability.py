@@ -31,6 +31,7 @@ from tests.e2e.support import Run, Site
 from tests.faults.addons.addons_apps import ingress
 from tests.faults.monitoring.drills import ALLOWED, FEW_REQUESTS, play_drill
 from tests.faults.support.objects import Object, api_object, pod_controller
+from tests.faults.support.prober import admin_conf
 from tests.faults.support.steps import Passed, StepAction, problem_of
 from tests.faults.support.web_traffic import WebTraffic
 from tests.lanes import KUBE_VERSION
@@ -67,9 +68,7 @@ def application(image: str) -> list[Object]:
 
 
 def connect(site: Site) -> KubeApi:
-    path = site.work / "availability.conf"
-    site.save(path, site.admin, "cat /etc/kubernetes/admin.conf")
-    return open_api({"kubeconfig": str(path), "endpoints": [], "timeout": 30}, dry_run=False)
+    return open_api({"kubeconfig": str(admin_conf(site)), "endpoints": [], "timeout": 30}, dry_run=False)
 
 
 @contextmanager

@@ -33,6 +33,7 @@ from lab.shell import output, parallel
 from tests.e2e.support import Site
 from tests.faults.addons.addons_availability import connect
 from tests.faults.monitoring.alert_faults import WITH_ADDONS
+from tests.faults.operations.operations_outage import stopped
 from tests.faults.support.objects import api_object
 from tests.faults.support.steps import Passed, StepAction, eventually
 from tests.monitoring.monitor import FIRING, RATE, RULES, SHORTEST_RATE, Monitor, unfilled
@@ -112,15 +113,6 @@ def installed(site: Site) -> str:
     return ""
 
 
-@contextmanager
-def stopped(monitor: Monitor, unit: str) -> Iterator[None]:
-    monitor.nodes.on(monitor.name, "systemctl", "stop", unit)
-    try:
-        yield
-    finally:
-        monitor.nodes.on(monitor.name, "systemctl", "start", unit)
-
-
 # Deduplication
 
 
@@ -145,7 +137,7 @@ def no_gap(site: Site) -> str:
     monitor = Monitor(site, MONITORS[0])
     settle(partial(missing_replicas, monitor))
     start = int(time.time())
-    with stopped(monitor, PROMETHEUS):
+    with stopped(site, PROMETHEUS, [monitor.name]):
         time.sleep(OUTAGE_SECONDS)
         during = empty_steps(monitor, QUERY_PORT, start, int(time.time()))
     settle(partial(missing_replicas, monitor))
@@ -261,7 +253,7 @@ def stored(site: Site) -> str:
 
     with hurried_rules(monitor):
         # The store gateway reads the bucket when it starts, and then only every five minutes.
-        with stopped(monitor, STORE), ExitStack() as outage:
+        with stopped(site, STORE, [monitor.name]), ExitStack() as outage:
             outage.enter_context(without_bucket(site, monitor.name))
             with local_block(monitor, name, archive):
                 settle(partial(not_firing, monitor, expected))

@@ -21,9 +21,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import re
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_manifests import NAMESPACES, PROBE_SELECTOR
 from lab.errors import LabError
 from lab.releases import release
-from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
 from tests.faults.support.objects import Object, api_object
+from tests.faults.support.prober import admin_conf
 
 NAME = "awkward"
 FULL, CORDONED, TAINTED = "w1", "cp3", ("w1", "cp2")
@@ -59,8 +59,7 @@ def requested_millicores(pod: Any) -> int:
 class AwkwardCluster:
     def __init__(self, site: Site) -> None:
         self.site = site
-        self.kubeconfig = site.work / "admin.conf"
-        site.save(self.kubeconfig, site.admin, f"cat {ADMIN_CONF}")
+        self.kubeconfig = admin_conf(site)
         self.api = self.connect()
         # The namespaces that have the policies, and the probe pods that were seen to obey the LimitRange.
         self.stamped: set[str] = set()

@@ -26,7 +26,7 @@ from tests.e2e.support import Site
 from tests.faults.diagnosis import awkward, diagnosis_outage
 from tests.faults.diagnosis.diagnosis_faults import CASES, Fault, Script
 from tests.faults.operations import operations
-from tests.faults.support import numbered_steps
+from tests.faults.support import cases, numbered_steps
 from tests.faults.support.numbered_steps import NumberedStep
 from tests.faults.support.steps import Failed, Passed, problem_of
 
@@ -151,8 +151,7 @@ def try_faults(site: Site, faults: Sequence[Fault], check: Callable[[Sequence[Ro
 
 
 def install(site: Site) -> str:
-    site.cluster.recreate()
-    return problem_of(site.play("site.yml")) or problem_of(site.play(VERIFY))
+    return cases.install(site) or problem_of(site.play(VERIFY))
 
 
 def outage(site: Site) -> str:

@@ -45,7 +45,7 @@ def score(site: Site, fault: Fault) -> str:
     diagnosis.run_scripts(site, fault.inject)
     try:
         time.sleep(fault.seconds)
-        report = site.play(diagnosis.VERIFY, "-e", "verify_timeout=20").verify.get("rows", [])
+        report = diagnosis.report_of(site, [fault])
         first = diagnosis.causes_of(report, "fail")[:1]
         unrepaired = repair(site, first[0]) if first else "verify passed"
     finally:

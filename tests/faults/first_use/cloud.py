@@ -23,7 +23,7 @@ from tests.faults.first_use.cloud_stranger import CLOSED, NODE, PUBLISHED, unles
 from tests.faults.support import numbered_steps
 from tests.faults.support.numbered_steps import NumberedStep
 from tests.faults.support.objects import api_object
-from tests.faults.support.steps import Passed, eventually, problem_of
+from tests.faults.support.steps import Passed, eventually, problem_of, refused
 from tests.lanes import KUBE_VERSION
 
 GATEWAY, PLANES, WORKER, NEW_PLANE = "lb1", quick_start.MACHINES, "w1", "cp4"
@@ -128,9 +128,7 @@ class CloudCampaign:
 
     def refused(self) -> str:
         run = self.filtered("cp2", "tcp dport 2379-2380 drop; udp dport 8472 drop", "site")
-        if not run.status or run.changed():
-            return f"site ended with {run.status}, and changed {run.changed()}"
-        return lacks(run.text, "2379/tcp, 2380/tcp, 8472/udp from cp1, cp3 to cp2", "security groups")
+        return refused(run, "2379/tcp, 2380/tcp, 8472/udp from cp1, cp3 to cp2", "security groups")
 
     def install(self) -> str:
         problem = problem_of(self.filtered("cp2", "ip protocol icmp drop", "site"))

@@ -24,7 +24,7 @@ from lab.shell import say
 from tests.e2e.support import PLAYBOOK, Run, Site
 from tests.faults.support import numbered_steps
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.steps import outcome
+from tests.faults.support.steps import outcome, problem_of
 from tests.lanes import KUBE_VERSION
 
 MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
@@ -160,8 +160,8 @@ class SourceCampaign:
             publishing.down(self.settings)
         variables = self.variables(source, upstream, bundle)
         run, first = self.play(variables)
-        if run.status or not run.verify.get("ok"):
-            return SourceResult(suite, source, first, problem=run.problem() or f"verify: {run.verify.get('counts')}")
+        if problem := problem_of(run):
+            return SourceResult(suite, source, first, problem=problem)
         fetched = {name: self._mib(source, upstream, name) for name in MACHINES[1:]}
         again, second = self.play(variables)
         escaped = {name: count for name, count in publishing.rejected_packets(self.settings, MACHINES).items() if count}

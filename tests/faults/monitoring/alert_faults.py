@@ -9,10 +9,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import MARKER
+from tests.faults.diagnosis.diagnosis_faults import ETCDCTL, MANIFESTS
 
 # Where a fault saves the files that it moves or changes.
 KEPT = "/var/tmp/alerts"
-MANIFESTS = "/etc/kubernetes/manifests"
 PKI = "/etc/kubernetes/pki"
 BACKUPS = "/var/lib/quorum-kubeadm/etcd-backup.json"
 RENEWAL = "/etc/quorum-kubeadm/certificate-renewal.json"
@@ -51,10 +51,6 @@ def _file(path: str, change: str) -> tuple[str, str]:
     return f"mkdir -p {KEPT}; kept={kept}; cp -p {path} $kept\n{change}", f"mv {kept} {path}"
 
 
-ETCDCTL = (
-    "etcdctl --endpoints=https://127.0.0.1:2379"
-    f" --cacert={PKI}/etcd/ca.crt --cert={PKI}/etcd/healthcheck-client.crt --key={PKI}/etcd/healthcheck-client.key"
-)
 # The more data etcd holds, the longer the cluster can keep writing before it reaches the reduced quota.
 BALLAST = f"""
 head -c 1000000 /dev/zero | tr '\\0' x >/run/ballast

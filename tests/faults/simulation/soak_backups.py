@@ -19,7 +19,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger impor
 from lab.podman import inside
 from lab.shell import run
 from tests.e2e.support import Site
-from tests.faults.recovery.recovery_paths import BACKUPS
+from tests.faults.support.cases import BACKUPS
 from tests.model.actions import Play
 from tests.model.drivers.backup import LATEST, MANUAL
 
