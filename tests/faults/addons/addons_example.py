@@ -17,6 +17,7 @@ from typing import Any
 import yaml
 
 from lab import addons, inventory, s3
+from lab.bundle import MANIFEST
 from lab.settings import CHECKOUT
 from lab.shell import run
 from tests.e2e.support import PLAYBOOK, Site
@@ -54,18 +55,23 @@ def names() -> list[str]:
     return [entry["name"] for entry in entries()]
 
 
+def pack(bundle: Path, folder: Path) -> str:
+    """Write one of the lab's bundles to a file in this folder, as the `bundle` playbook does."""
+    target = folder / f"{bundle.name}.tar"
+    members = [path for path in sorted(bundle.rglob("*")) if path.is_file() and path.name != MANIFEST]
+    with tarfile.open(target, "w", dereference=True) as archive:
+        for path in (bundle / MANIFEST, *members):
+            archive.add(path, str(path.relative_to(bundle)))
+    return str(target)
+
+
 def bundle_variables(site: Site) -> dict[str, Any]:
     """Pack the lab's bundle into one file. The controller has no other source for the manifests and charts."""
     listed = addons.prepare(site.settings, names(), [KUBE_VERSION], site.work)
     given = json.loads(listed.read_text(encoding="utf-8"))["all"]["vars"]
     name = Path(given["kube_bundle_dir"].replace("{{ kube_version }}", KUBE_VERSION)).name
-    source, target = site.settings.cache / "bundles" / name, site.work / "bundle.tar"
-    with tarfile.open(target, "w", dereference=True) as archive:
-        for path in sorted(source.rglob("*"), key=lambda path: path.name != "manifest.json"):
-            if path.is_file():
-                archive.add(path, str(path.relative_to(source)))
     return {
-        "kube_bundle_file": str(target),
+        "kube_bundle_file": pack(site.settings.cache / "bundles" / name, site.work),
         "kube_bundle_dir": "/srv/delivered",
         "kube_source_checksums": given.get("kube_source_checksums", {}),
     }

@@ -168,6 +168,10 @@ class FirstUseLab(LoggedCampaign):
     def nodes(self) -> dict[str, dict[str, Any]]:
         return {node["metadata"]["name"]: node for node in json.loads(self.kubectl("get", "nodes", "-ojson"))["items"]}
 
+    def check_kubelets(self, version: str) -> None:
+        found = {node["status"]["nodeInfo"]["kubeletVersion"] for node in self.nodes().values()}
+        require(found == {f"v{version}"}, f"the kubelets run {sorted(found)}")
+
     def wait_until_ready(self, names: Collection[str]) -> None:
         """The cluster must have exactly these nodes."""
 

@@ -56,8 +56,7 @@ def upgrade(lab: FirstUseLab) -> str:
     follow_with_edit(reader, UPGRADE)
     lab.site.version = KUBE_VERSION
     lab.wait_until_ready(inventory_hosts(lab))
-    versions = {node["status"]["nodeInfo"]["kubeletVersion"] for node in lab.nodes().values()}
-    require(versions == {f"v{KUBE_VERSION}"}, f"the kubelets run {sorted(versions)}")
+    lab.check_kubelets(KUBE_VERSION)
     return reader.passed(f"every kubelet runs {KUBE_VERSION}")
 
 

@@ -88,8 +88,7 @@ def upgrade(lab: QuickStartLab) -> None:
     lab.set_variables(kube_version=KUBE_VERSION)
     with lab.long_running_client(), lab.probed(PLANNED_SECONDS):
         lab.run(upgrade_command())
-    versions = {node["status"]["nodeInfo"]["kubeletVersion"] for node in lab.nodes().values()}
-    require(versions == {f"v{KUBE_VERSION}"}, f"the kubelets run {sorted(versions)}")
+    lab.check_kubelets(KUBE_VERSION)
     lab.check_cluster()
 
 

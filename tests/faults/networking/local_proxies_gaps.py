@@ -20,7 +20,7 @@ from bench.goals import Goal
 from bench.operations import PLANNED_SECONDS
 from tests.e2e.observer import ADMIN_CONF
 from tests.faults.networking.proxy_lab import ProxyLab, context_servers, read_through
-from tests.faults.support.steps import Failed, Passed, eventually, problem_of, require
+from tests.faults.support.steps import eventually, outcome, problem_of, require
 from tests.lanes import KUBE_VERSION
 
 CLIENT = "w1"
@@ -31,7 +31,6 @@ COUNT_CHECKS = (
     """ | awk '/^apiserver_request_total.*subresource="\\/readyz"/ { sum += $NF } END { print sum + 0 }'"""
 )
 Figure = dict[str, Any]
-Progress = Callable[[str], None]
 
 
 def check_rate(lab: ProxyLab) -> str:
@@ -64,9 +63,9 @@ def problems_of(scenario: gaps.Scenario, figure: Figure) -> list[str]:
     return [*problems, *figure["problems"]]
 
 
-def measure(cluster: BenchCluster, progress: Progress, scenario: gaps.Scenario, attempt: int = 1) -> Figure:
-    figure = gaps.measure(cluster, scenario, f"{scenario.name}-{attempt}")
-    progress(describe(scenario, figure))
+def measure(lab: ProxyLab, scenario: gaps.Scenario, attempt: int = 1) -> Figure:
+    figure = gaps.measure(lab.site.cluster, scenario, f"{scenario.name}-{attempt}")
+    lab.progress(describe(scenario, figure))
     return figure
 
 
@@ -116,9 +115,7 @@ def faults(lab: ProxyLab) -> str:
     (current,) = (name for name, address in lab.addresses().items() if address == server)
     rate = check_rate(lab)
     during_first = partial(controller_problems, lab, current)
-    result = measure_all(cluster, lab.progress, scenarios(cluster, current), [rate], during_first)
-    eventually(lab.unready)
-    return result
+    return measure_all(lab, scenarios(cluster, current), [rate], during_first)
 
 
 def faults_with_short_elections(lab: ProxyLab) -> str:
@@ -135,14 +132,11 @@ def faults_with_short_elections(lab: ProxyLab) -> str:
         fault_scenario(loses_power, "the leader loses power", health.etcd_leader),
         fault_scenario(freezes, "the leader freezes", health.etcd_leader),
     ]
-    result = measure_all(cluster, lab.progress, of_leader)
-    eventually(lab.unready)
-    return result
+    return measure_all(lab, of_leader)
 
 
 def measure_all(
-    cluster: BenchCluster,
-    progress: Progress,
+    lab: ProxyLab,
     chosen: Sequence[gaps.Scenario],
     earlier_notes: Sequence[str] = (),
     during_first: Callable[[], list[str]] = list,
@@ -152,10 +146,10 @@ def measure_all(
     for number, scenario in enumerate(chosen):
         for attempt in range(1, gaps.ATTEMPTS + 1):
             try:
-                figure = measure(cluster, progress, scenario, attempt)
+                figure = measure(lab, scenario, attempt)
                 problems += during_first() if (number, attempt) == (0, 1) else []
             finally:
-                health.heal(cluster)
+                health.heal(lab.site.cluster)
             notes.append(describe(scenario, figure))
             # A write is lost whether or not the host stalled.
             problems += problems_of(scenario, figure) if figure["valid"] else figure["problems"]
@@ -163,7 +157,8 @@ def measure_all(
                 break
         else:
             problems.append(f"{scenario.goal.what}: no valid run")
-    return Failed("; ".join(problems), "; ".join(notes)) if problems else Passed("; ".join(notes))
+    eventually(lab.unready)
+    return outcome(problems, "; ".join(notes))
 
 
 def upgrade(lab: ProxyLab) -> str:
@@ -176,9 +171,8 @@ def upgrade(lab: ProxyLab) -> str:
     lab.use_version(KUBE_VERSION)
     scenario = gaps.Scenario("upgrade", Goal("upgrade", PLANNED_SECONDS, "s"), lambda _cluster: action)
     lab.site.cluster.proxy_node = CLIENT
-    figure = measure(lab.site.cluster, lab.progress, scenario)
+    figure = measure(lab, scenario)
     if not any(problems):
         found = {node["status"]["nodeInfo"]["kubeletVersion"] for node in lab.site.get("nodes")["items"]}
         problems += [] if found == {f"v{KUBE_VERSION}"} else [f"the kubelets run {sorted(found)}"]
-    problem = "; ".join(filter(None, [*problems, *problems_of(scenario, figure)]))
-    return Failed(problem, describe(scenario, figure)) if problem else Passed(describe(scenario, figure))
+    return outcome([*problems, *problems_of(scenario, figure)], describe(scenario, figure))

@@ -132,6 +132,11 @@ class NetworkCluster:
         self.site.kubectl("patch", "service", NAME, "--patch", '{"spec": {"ipFamilyPolicy": "PreferDualStack"}}')
         return self.unreached()
 
+    def unwanted_kube_proxy(self) -> str:
+        """Cilium replaces kube-proxy."""
+        found = self.site.kubectl("-n", "kube-system", "get", "daemonset", "kube-proxy", "--ignore-not-found")
+        return "kube-proxy runs" if found and self.provider == CILIUM else ""
+
     def spread(self) -> str:
         """Restart the pods, as Kubernetes does not move them to a new node. Returns any connectivity failures."""
         self.site.kubectl("rollout", "restart", f"deployment/{NAME}")

@@ -9,7 +9,6 @@ from collections.abc import Callable
 from functools import partial
 from urllib.parse import urlsplit
 
-from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.settings import CILIUM
 from bench import gaps
 from bench.cluster import BenchCluster
 from bench.faults import MACHINE_LOST_SECONDS, loses_power
@@ -48,10 +47,7 @@ class LocalProxies(NetworkCluster):
         self.site.cluster.proxy_node = CLIENT
 
     def install(self) -> str:
-        if problem := problem_of(self.play("site.yml")):
-            return problem
-        found = self.site.kubectl("-n", "kube-system", "get", "daemonset", "kube-proxy", "--ignore-not-found")
-        return "kube-proxy runs" if found and self.provider == CILIUM else ""
+        return problem_of(self.play("site.yml")) or self.unwanted_kube_proxy()
 
     def measure(self, name: str, limit: float, prepare: Callable[[BenchCluster], gaps.Action]) -> None:
         scenario = gaps.Scenario(slug(f"{self.title} {name}"), Goal(name, limit, "s"), prepare)

@@ -93,11 +93,7 @@ class Recovery(NetworkCluster):
         given = {name: str(self.site.work / name) for name in files}
         given["confirm"] = f"lost-{','.join(PLANES)}"
         run = self.play(CLUSTER, "-e", json.dumps(given))
-        return problem_of(run) or self.unmarked() or self.proxied() or self.unreached()
-
-    def proxied(self) -> str:
-        found = self.site.kubectl("-n", "kube-system", "get", "daemonset", "kube-proxy", "--ignore-not-found")
-        return "kube-proxy runs" if found else ""
+        return problem_of(run) or self.unmarked() or self.unwanted_kube_proxy() or self.unreached()
 
     def drill(self) -> str:
         given = ("-e", "drill=api_server", *drills.ALLOWED, *drills.FEW_REQUESTS)

@@ -92,8 +92,7 @@ def install_on_sid(lab: QuickStartLab) -> None:
 def upgrade(lab: QuickStartLab) -> None:
     lab.set_variables(kube_version=KUBE_VERSION)
     lab.run(playbook("upgrade", "allow_downtime=true"))
-    versions = {node["status"]["nodeInfo"]["kubeletVersion"] for node in lab.nodes().values()}
-    require(versions == {f"v{KUBE_VERSION}"}, f"the kubelets run {sorted(versions)}")
+    lab.check_kubelets(KUBE_VERSION)
 
 
 def packaged_kubelets(lab: QuickStartLab) -> set[str]:

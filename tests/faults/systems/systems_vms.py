@@ -6,18 +6,16 @@
 from __future__ import annotations
 
 import json
-import tarfile
 import time
-from pathlib import Path
 
 import yaml
 
 from lab import arm64, inventory, nodes, quick_start, vmimage, vmvars
-from lab.bundle import MANIFEST
 from lab.podman import VM_USER
 from lab.releases import release
 from lab.shell import wait_for
 from tests.e2e.support import Run, Site
+from tests.faults.addons.addons_example import pack
 from tests.faults.first_use.cloud import CloudCampaign, lacks
 from tests.faults.first_use.quick_start_lab import NODES, with_hosts
 from tests.faults.support.numbered_steps import Steps
@@ -82,15 +80,6 @@ class VmCampaign(CloudCampaign):
             return "status still warns about IPVS"
         return traffic.problem() if lost > INTERRUPTION_SECONDS or traffic.once().error else Passed(traffic.summary())
 
-    def pack(self, bundle: Path) -> str:
-        """Write one of the lab's bundles to a file, as the `bundle` playbook does."""
-        target = self.site.cluster.work / f"{bundle.name}.tar"
-        members = [path for path in sorted(bundle.rglob("*")) if path.is_file() and path.name != MANIFEST]
-        with tarfile.open(target, "w", dereference=True) as archive:
-            for path in (bundle / MANIFEST, *members):
-                archive.add(path, str(path.relative_to(bundle)))
-        return str(target)
-
     def create_mixed_machines(self) -> str:
         site, settings = self.site, self.settings
         own_bundle = arm64.make_bundle(settings.cache, release(site.version))
@@ -102,11 +91,11 @@ class VmCampaign(CloudCampaign):
         content["all"]["hosts"][WORKER] |= {
             **vmvars.LOGIN,
             **vmvars.PER_HOST,
-            "kube_bundle_file": self.pack(own_bundle),
+            "kube_bundle_file": pack(own_bundle, site.cluster.work),
         }
         hosts.write_text(yaml.safe_dump(content, sort_keys=False), "utf-8")
         variables = quick_start.lab_variables() | {"kube_bundle_share": True, "kube_bundle_dir": "/var/lib/bundle"}
-        variables["kube_bundle_file"] = self.pack(settings.cache / "bundles" / site.version)
+        variables["kube_bundle_file"] = pack(settings.cache / "bundles" / site.version, site.cluster.work)
         quick_start.write_overrides(site.inventory, variables)
         return Passed(site.on(WORKER, "uname", "--machine", "--kernel-release"))
 
