@@ -56,11 +56,8 @@ def pattern(name: str) -> str:
 
 
 def read(junit: str, names: Sequence[str]) -> list[SpecResult]:
-    """The outcomes of these tests according to the JUnit report, and any other failures in the suite.
-
-    junit: the report's content, or "" if the suite did not write one.
-    """
-    cases = {_short(case.get("name", "")): case for case in (ET.fromstring(junit).iter("testcase") if junit else ())}
+    """The outcomes of these tests according to the JUnit report, and any other failures in the suite."""
+    cases = {_short(case.get("name", "")): case for case in ET.fromstring(junit).iter("testcase")}
     found = [_result(name, cases.get(_short(SPEC + name))) for name in names]
     parts = [
         SpecResult(name, FAILED, _message(case))

@@ -52,7 +52,7 @@ def try_case(site: Site, case: OrdinaryCase) -> str:
         site.cluster.recreate()
     case.before(site)
     delivered.put(site.settings, MACHINES, case.burdens)
-    run = site.play(case.playbook, *PORT, *case.arguments, inventory=site.edit(case.inventory, three_machines))
+    run = site.play(case.playbook, *PORT, inventory=site.edit(case.inventory, three_machines))
     delivered.take(site.settings, MACHINES, case.burdens)
     message = message_of(run.text, case.says[0]) if case.says else ""
     return outcome([problem_with(case, run) or case.after(site)], message, is_recoverable=True)

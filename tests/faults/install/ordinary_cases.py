@@ -32,7 +32,6 @@ class OrdinaryCase:
     # Phrases that the output must contain. The table shows the line with the first one.
     says: tuple[str, ...] = ()
     playbook: str = "site.yml"
-    arguments: tuple[str, ...] = ()
     # Extra burdens from lab/delivered.py, on top of the machines' defaults. They are removed after the run.
     burdens: tuple[str, ...] = ()
     # Modifies the inventory for this case.

@@ -71,7 +71,6 @@ def test_a_test_that_the_suite_did_not_reach_has_failed() -> None:
         SpecResult(PROXY, FAILED, NOT_RUN),
         SpecResult(missing, FAILED, NOT_RUN),
     ]
-    assert read("", [PODS]) == [SpecResult(PODS, FAILED, NOT_RUN)], "the suite has written no report"
 
 
 def test_a_process_that_dies_does_not_cost_the_results_of_the_others() -> None:
