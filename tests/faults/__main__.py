@@ -7,13 +7,11 @@ from __future__ import annotations
 
 import argparse
 import os
-import shlex
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import asdict
 from pathlib import Path
 from typing import Any
@@ -55,21 +53,10 @@ def rows_of(name: str, settings: lab_settings.Settings, args: argparse.Namespace
                 yield row
 
 
-def in_turn(found: Iterator[dict[str, Any]], command: Sequence[str]) -> Iterator[dict[str, Any]]:
-    """Run the command before each result of the campaign."""
-    while True:
-        if command:
-            subprocess.run(command, check=True)
-        try:
-            yield next(found)
-        except StopIteration:
-            return
-
-
 def run(name: str, settings: lab_settings.Settings, args: argparse.Namespace) -> bool:
     """Run a campaign and store each result immediately. Returns whether all passed."""
     try:
-        rows = in_turn(rows_of(name, settings, args), shlex.split(args.before_each))
+        rows = rows_of(name, settings, args)
         if args.focus:
             return not [row for row in rows if row["problem"]]
         return record(name, rows, args.points, args.seed, Repository())
@@ -101,9 +88,6 @@ def main() -> int:
         default="",
         metavar="REGEX",
         help="conformance: run only the tests whose names match, and do not store the results",
-    )
-    parser.add_argument(
-        "--before-each", default="", metavar="COMMAND", help="run this command before each step and wait for its end"
     )
     parser.add_argument("--report", action="store_true", help="only rewrite the pages from the stored results")
     args = parser.parse_args()

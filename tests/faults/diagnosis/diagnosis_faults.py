@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from tests.e2e.observer import ADMIN_CONF
+from tests.faults.support.cases import ETCDCTL
 
 # The hosts, separated by commas, and a shell script to run on each.
 Script = tuple[str, str]
@@ -19,10 +20,6 @@ PLANES = "cp1,cp2,cp3"
 KUBECTL = f"kubectl --kubeconfig {ADMIN_CONF}"
 MANIFESTS = "/etc/kubernetes/manifests"
 ETCD_PKI = "/etc/kubernetes/pki/etcd"
-ETCDCTL = (
-    f"etcdctl --endpoints=https://127.0.0.1:2379 --cacert={ETCD_PKI}/ca.crt "
-    f"--cert={ETCD_PKI}/healthcheck-client.crt --key={ETCD_PKI}/healthcheck-client.key"
-)
 DROP_IN = "/var/lib/kubelet/config.d/90-fault.conf"
 
 

@@ -19,6 +19,7 @@ from tests.e2e.upgrading import GENTLY, Watched
 from tests.faults.nodes.losses import LossCampaign
 from tests.faults.recovery.recover_other import RecoveryCampaign
 from tests.faults.support import numbered_steps
+from tests.faults.support.cases import ETCDCTL
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
@@ -71,11 +72,7 @@ class ExternalEtcdCampaign:
 
     def healthy(self, want: int) -> str:
         """Query the etcd member list from a machine that is never removed."""
-        listed = self.site.on(
-            "etcd1", "etcdctl", "--endpoints=https://127.0.0.1:2379", "--cacert=/etc/kubernetes/pki/etcd/ca.crt",
-            "--cert=/etc/kubernetes/pki/etcd/healthcheck-client.crt",
-            "--key=/etc/kubernetes/pki/etcd/healthcheck-client.key", "member", "list",
-        )  # fmt: skip
+        listed = self.site.on("etcd1", *ETCDCTL.split(), "member", "list")
         voters = [line for line in listed.splitlines() if "started" in line and line.strip().endswith("false")]
         return "" if len(voters) == len(listed.splitlines()) == want else f"members: {listed}"
 

@@ -55,7 +55,7 @@ def try_case(site: Site, case: OrdinaryCase) -> str:
     run = site.play(case.playbook, *PORT, inventory=site.edit(case.inventory, three_machines))
     delivered.take(site.settings, MACHINES, case.burdens)
     message = message_of(run.text, case.says[0]) if case.says else ""
-    return outcome([problem_with(case, run) or case.after(site)], message, is_recoverable=True)
+    return outcome([problem_with(case, run), case.after(site)], message, is_recoverable=True)
 
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:

@@ -9,7 +9,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.run import MARKER
-from tests.faults.diagnosis.diagnosis_faults import ETCDCTL, MANIFESTS
+from tests.faults.diagnosis.diagnosis_faults import MANIFESTS
+from tests.faults.support.cases import ETCDCTL
 
 # Where a fault saves the files that it moves or changes.
 KEPT = "/var/tmp/alerts"

@@ -20,6 +20,7 @@ from bench.goals import Goal
 from bench.operations import PLANNED_SECONDS
 from tests.e2e.observer import ADMIN_CONF
 from tests.faults.networking.proxy_lab import ProxyLab, context_servers, read_through
+from tests.faults.support.cases import other_kubelets
 from tests.faults.support.steps import eventually, outcome, problem_of, require
 from tests.lanes import KUBE_VERSION
 
@@ -173,6 +174,5 @@ def upgrade(lab: ProxyLab) -> str:
     lab.site.cluster.proxy_node = CLIENT
     figure = measure(lab, scenario)
     if not any(problems):
-        found = {node["status"]["nodeInfo"]["kubeletVersion"] for node in lab.site.get("nodes")["items"]}
-        problems += [] if found == {f"v{KUBE_VERSION}"} else [f"the kubelets run {sorted(found)}"]
+        problems.append(other_kubelets(lab.site, KUBE_VERSION))
     return outcome([*problems, *problems_of(scenario, figure)], describe(scenario, figure))

@@ -21,7 +21,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.tolerations
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.component_checks import ANONYMOUS_PATHS
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
-from tests.faults.diagnosis.diagnosis_faults import ETCDCTL, fill_etcd
+from tests.faults.diagnosis.diagnosis_faults import fill_etcd
+from tests.faults.support.cases import ETCDCTL
 from tests.faults.support.steps import Passed, StepAction, problem_of, refused
 
 PLANES = ("cp1", "cp2", "cp3")

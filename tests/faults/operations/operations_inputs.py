@@ -21,7 +21,8 @@ from lab.releases import release
 from lab.shell import wait_for
 from tests.e2e.support import Site
 from tests.faults.operations.operations_reboot import RATE
-from tests.faults.security.rotate_key import ETCDCTL, LONGEST_GAP
+from tests.faults.security.rotate_key import LONGEST_GAP
+from tests.faults.support.cases import ETCDCTL
 from tests.faults.support.killing import Point, interrupt
 from tests.faults.support.prober import probed
 from tests.faults.support.steps import StepAction, outcome, problem_of, refused
@@ -127,7 +128,7 @@ def steps(site: Site) -> list[tuple[str, StepAction]]:
 
 def stored_secrets(site: Site) -> Counter[str]:
     """The Secrets in etcd by their prefix, read with etcdctl."""
-    found = json.loads(site.on("cp1", *ETCDCTL, "get", "--prefix", "/registry/secrets/", "-w", "json"))
+    found = json.loads(site.on("cp1", *ETCDCTL.split(), "get", "--prefix", "/registry/secrets/", "-w", "json"))
     values = (base64.b64decode(pair["value"]) for pair in found["kvs"])
     return Counter("encrypted" if value.startswith(b"k8s:enc:secretbox:v1:key1:") else "plaintext" for value in values)
 

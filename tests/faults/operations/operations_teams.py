@@ -23,6 +23,7 @@ from lab.inventory import SSH_ARGS
 from lab.settings import CHECKOUT
 from lab.shell import output
 from tests.e2e.support import PLAYBOOK, Site, first_errors, run_in_time
+from tests.faults.support.cases import other_kubelets
 from tests.faults.support.steps import Passed, StepAction
 from tests.lanes import KUBE_VERSION
 
@@ -197,10 +198,7 @@ def upgrade_through_runner(site: Site) -> str:
         return f"the cluster runs {KUBE_VERSION} already"
     old, site.version = site.version, KUBE_VERSION
     problem = through_runner(site, "upgrade", "quorum-kubeadm/records/*/upgrades/*.md")
-    versions = set(site.kubectl("get", "nodes", "-o", "jsonpath={..kubeletVersion}").split())
-    if problem or versions != {f"v{KUBE_VERSION}"}:
-        return problem or f"the nodes run {sorted(versions)}"
-    return Passed(f"{old} to {KUBE_VERSION}")
+    return problem or other_kubelets(site, KUBE_VERSION) or Passed(f"{old} to {KUBE_VERSION}")
 
 
 def steps(site: Site) -> list[tuple[str, StepAction]]:

@@ -12,17 +12,12 @@ from lab import faults, nodes
 from lab.shell import wait_for
 from tests.e2e.support import Site
 from tests.e2e.upgrading import members
-from tests.faults.support.cases import containers
+from tests.faults.support.cases import ETCDCTL, containers
 from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.steps import problem_of
 
 RECOVER, REPLACE, SCALE = (f"playbooks/{name}.yml" for name in ("recover_quorum", "replace_node", "scale_etcd"))
 SNAPSHOT = "/var/backups/etcd/before.db"
-PKI = "/etc/kubernetes/pki/etcd"
-ETCDCTL = (
-    "etcdctl", "--endpoints=https://127.0.0.1:2379", f"--cacert={PKI}/ca.crt", f"--cert={PKI}/healthcheck-client.crt",
-    f"--key={PKI}/healthcheck-client.key",
-)  # fmt: skip
 WRITES = 12
 
 
@@ -49,7 +44,7 @@ class RecoveryCampaign:
     def snapshot(self) -> None:
         """Take a snapshot with etcdctl, on the machine from which the cluster will be recovered."""
         self.site.on(self.survivor, "mkdir", "-p", SNAPSHOT.rpartition("/")[0])
-        self.site.on(self.survivor, *ETCDCTL, "snapshot", "save", SNAPSHOT)
+        self.site.on(self.survivor, *ETCDCTL.split(), "snapshot", "save", SNAPSHOT)
 
     def destroy(self) -> None:
         self.site.admin = "cp1"

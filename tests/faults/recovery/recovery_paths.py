@@ -14,6 +14,7 @@ from lab.errors import LabError
 from tests.e2e.support import Run, Site
 from tests.faults.recovery.restore import ARCHIVE
 from tests.faults.support import numbered_steps
+from tests.faults.support.cases import other_kubelets
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import (
     problem_of,
@@ -168,17 +169,13 @@ class RollbackCampaign(Runbook):
         right = self.restore_cluster(self.download("pki-*.pki.tar.gz", "pki.tar.gz"), confirmed=False)
         return refused(wrong, "archive of a control plane node") or refused(right, "passed their checks")
 
-    def wrong_versions(self) -> str:
-        found = self.site.kubectl("get", "nodes", "-o", "jsonpath={.items[*].status.nodeInfo.kubeletVersion}").split()
-        return "" if set(found) == {f"v{KUBE_VERSION_BEFORE}"} else f"the kubelets run {found}"
-
     def check(self) -> str:
         problem = self.restore_cluster(self.site.work / "pki.tar.gz", "--check").problem()
         return problem or self.site.on("cp1", "sh", "-c", "ls /etc/kubernetes/pki/ca.key 2>/dev/null || true")
 
     def restore(self) -> str:
         problem = problem_of(self.restore_cluster(self.site.work / "pki.tar.gz"))
-        return problem or self.wrong_data() or self.wrong_versions()
+        return problem or self.wrong_data() or other_kubelets(self.site, KUBE_VERSION_BEFORE)
 
     def steps(self) -> Steps:
         self.site.version = KUBE_VERSION_BEFORE

@@ -30,7 +30,7 @@ from tests.e2e.workload import NAME, Workload
 from tests.faults.recovery import restore_phases
 from tests.faults.recovery.restored_ledger import RestoredLedger, check_restored
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import install, save_text, slug
+from tests.faults.support.cases import ETCDCTL, install, save_text, slug
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import Passed, outcome, problem_of
@@ -45,11 +45,6 @@ BUMP = 1_000_000_000
 VALUES = 100
 VALUE = "head -c 750000 /dev/urandom | base64 -w0"
 FILL = "for n in $(seq {values}); do {value} | {etcdctl} put /ballast/$n >/dev/null; done"
-PKI = "/etc/kubernetes/pki/etcd"
-ETCDCTL = (
-    f"etcdctl --endpoints=https://127.0.0.1:2379 --cacert={PKI}/ca.crt --cert={PKI}/healthcheck-client.crt "
-    f"--key={PKI}/healthcheck-client.key"
-)
 SAVE = f"mkdir -p -m 0700 /var/backups/etcd && rm -f {SNAPSHOT} && umask 077 && {ETCDCTL} snapshot save {SNAPSHOT}"
 HAPROXY = "echo '{}' | socat - UNIX-CONNECT:/run/haproxy/admin.sock"
 DRAIN = HAPROXY.format("set server kube_api/cp1 state drain; set server kube_api/cp3 state drain")

@@ -17,7 +17,7 @@ from functools import partial
 from bench.probing import RATE
 from lab.errors import LabError
 from tests.e2e.support import Site
-from tests.faults.support.cases import install
+from tests.faults.support.cases import ETCDCTL, install
 from tests.faults.support.killing import Point, interrupt
 from tests.faults.support.numbered_steps import Steps
 from tests.faults.support.objects import api_object
@@ -28,10 +28,6 @@ PLANES = ("cp1", "cp2", "cp3")
 ROTATE = "playbooks/rotate_encryption_key.yml"
 SECRETS = 300
 LONGEST_GAP = 1.0
-ETCDCTL = (
-    "etcdctl", "--endpoints=https://127.0.0.1:2379", "--cacert=/etc/kubernetes/pki/etcd/ca.crt",
-    "--cert=/etc/kubernetes/pki/etcd/healthcheck-client.crt", "--key=/etc/kubernetes/pki/etcd/healthcheck-client.key",
-)  # fmt: skip
 WRITE, START = r"TASK .*encryption_key \| Write the encryption keys", r"TASK .*encryption_key \| Start the API server"
 # Kill points of one rotation. Each run resumes where the previous one was killed, and `nth` counts within that run.
 POINTS = (
@@ -58,7 +54,7 @@ class RotationCampaign:
 
     def stored(self) -> Counter[str]:
         """The number of Secrets in etcd by encryption provider and key."""
-        found = json.loads(self.site.on("cp1", *ETCDCTL, "get", "--prefix", "/registry/secrets/", "-w", "json"))
+        found = json.loads(self.site.on("cp1", *ETCDCTL.split(), "get", "--prefix", "/registry/secrets/", "-w", "json"))
         heads = [base64.b64decode(pair["value"])[:60] for pair in found["kvs"]]
         return Counter(b":".join(head.split(b":")[:5]).decode("ascii", "replace") for head in heads)
 

@@ -29,10 +29,11 @@ from tests import failed_runs
 from tests.e2e.kubectl_probe import kubectl_probing
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site, first_errors
-from tests.faults.recovery.restore import DRAINED, ETCDCTL
+from tests.faults.recovery.restore import DRAINED
 from tests.faults.simulation.soak_backups import Backups
 from tests.faults.simulation.soak_rounds import RunResult
 from tests.faults.simulation.soak_tracker import Facts, facts_of
+from tests.faults.support.cases import ETCDCTL
 from tests.faults.support.killing import Point, kill_at
 from tests.lanes import KUBE_VERSION
 from tests.model import actions

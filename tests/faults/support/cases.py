@@ -16,6 +16,12 @@ from tests.e2e.upgrading import Watched
 from tests.faults.support.steps import problem_of
 
 BACKUPS = "/var/backups/kubernetes"
+_ETCD_PKI = "/etc/kubernetes/pki/etcd"
+# For the member on the machine that runs it.
+ETCDCTL = (
+    f"etcdctl --endpoints=https://127.0.0.1:2379 --cacert={_ETCD_PKI}/ca.crt "
+    f"--cert={_ETCD_PKI}/healthcheck-client.crt --key={_ETCD_PKI}/healthcheck-client.key"
+)
 # The delay between losing a machine and running the command, which is refused until the machine's Lease is old enough
 # to consider it dead.
 UNSEEN_SECONDS = 60.0
@@ -51,6 +57,12 @@ def containers(site: Site) -> dict[str, list[object]]:
         # verify's own pods are being deleted.
         and not pod["metadata"]["namespace"].startswith("quorum-verify-")
     }
+
+
+def other_kubelets(site: Site, version: str) -> str:
+    """The problem if any kubelet runs another version, or ""."""
+    found = {node["status"]["nodeInfo"]["kubeletVersion"] for node in site.get("nodes")["items"]}
+    return "" if found == {f"v{version}"} else f"the kubelets run {sorted(found)}"
 
 
 def observed(seen: Watched) -> str:

@@ -78,7 +78,11 @@ class VmCampaign(CloudCampaign):
             return f"the switch has left {left}"
         if "IPVS" in self.play("status").text:
             return "status still warns about IPVS"
-        return traffic.problem() if lost > INTERRUPTION_SECONDS or traffic.once().error else Passed(traffic.summary())
+        if lost > INTERRUPTION_SECONDS:
+            return f"the Service was down for {lost:g} s: {traffic.summary()}"
+        if error := traffic.once().error:
+            return f"the Service no longer responds: {error}"
+        return Passed(traffic.summary())
 
     def create_mixed_machines(self) -> str:
         site, settings = self.site, self.settings

@@ -13,7 +13,7 @@ from tests.e2e.upgrading import GENTLY
 from tests.faults.install.reset import CONFIRM, RESET
 from tests.faults.recovery.restore import CLUSTER
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import install, newest_backup
+from tests.faults.support.cases import install, newest_backup, other_kubelets
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import problem_of
 from tests.faults.upgrade.upgrades import UPGRADE
@@ -25,7 +25,6 @@ PREVIEW = next(version for version in RELEASES if "-" in version)
 # The backup's files and their names on the controller.
 FILES = {"db": "snapshot.db", "pki.tar.gz": "pki.tar.gz"}
 KEPT, LOST = "before-the-backup", "after-the-upgrade"
-VERSIONS = "jsonpath={.items[*].status.nodeInfo.kubeletVersion}"
 SETUP = (
     "1 load balancer, 3 control planes and 1 worker. Kubernetes cannot be downgraded, so the rollback restores a "
     "backup onto wiped machines."
@@ -55,15 +54,10 @@ class PreviewCampaign:
 
     def upgrade(self) -> str:
         self.site.version = PREVIEW
-        problem = problem_of(self.site.play(UPGRADE, *GENTLY)) or self.other_version()
+        problem = problem_of(self.site.play(UPGRADE, *GENTLY)) or other_kubelets(self.site, self.site.version)
         if not problem:
             self.write(LOST)
         return problem
-
-    def other_version(self) -> str:
-        """Check whether any kubelet runs a version other than the expected one."""
-        found = set(self.site.kubectl("get", "nodes", "-o", VERSIONS).split())
-        return "" if found == {f"v{self.site.version}"} else f"the kubelets run {sorted(found)}"
 
     def unchanged(self) -> str:
         return problem_of(self.site.play("site.yml"), unchanged=True)
@@ -80,7 +74,7 @@ class PreviewCampaign:
             "confirm": f"lost-{','.join(PLANES)}",
         }
         words = extra_vars(*(f"{name}={value}" for name, value in given.items()))
-        problem = problem_of(self.site.play(CLUSTER, *words)) or self.other_version()
+        problem = problem_of(self.site.play(CLUSTER, *words)) or other_kubelets(self.site, self.site.version)
         objects = self.site.kubectl("get", "configmap", "-o", "name") if not problem else ""
         if not problem and (KEPT not in objects or LOST in objects):
             problem = f"not the objects of the backup: {objects.split()}"
