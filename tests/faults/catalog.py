@@ -85,7 +85,7 @@ CAMPAIGNS = {
         "A minor upgrade loses no write, resumes after kills and failures, and can be rolled back",
         [
             Part(upgrades.rows, upgrades.MACHINES, {"1-3,11-12,21-22": 65}, upgrades.SETUP, upgrades.CPUS),
-            Part(previews.rows, previews.MACHINES, {"101-106": 15}, previews.SETUP),
+            Part(previews.rows, previews.MACHINES, {"101-106": 15}, previews.SETUP, bundles=[previews.PREVIEW]),
         ],
     ),
     "losses": Campaign(
@@ -286,7 +286,7 @@ CAMPAIGNS = {
         "Every alert fires on its fault and none during planned work, and the queries have data",
         [
             Part(alerts.rows, alerts.MACHINES, ALERT_JOBS, alerts.SETUP, alerts.CPUS, options=REUSE),
-            Part(queries.rows, queries.MACHINES, {"101-103": 16}, queries.SETUP),
+            Part(queries.rows, queries.MACHINES, {"101-103": 16}, queries.SETUP, bundles=queries.VERSIONS),
         ],
     ),
     "addresses": Campaign(
@@ -320,7 +320,13 @@ CAMPAIGNS = {
     "adoption": Campaign(
         "Clusters built by hand or with kubespray's layout are adopted, operated and rolled back",
         [
-            Part(adoption.rows, adoption_cluster.MACHINES, {"1-14,20-24": 75}, adoption.SETUP),
+            Part(
+                adoption.rows,
+                adoption_cluster.MACHINES,
+                {"1-14,20-24": 75},
+                adoption.SETUP,
+                bundles=(adoption_cluster.OLDEST, *adoption.UPGRADES),
+            ),
             Part(adoption_ha.rows, adoption_ha_cluster.MACHINES, {"101-110": 50}, adoption_ha.SETUP),
             Part(adoption_keepalived.rows, adoption_ha_cluster.PLANES, {"201-208": 25}, adoption_keepalived.SETUP),
             Part(adoption_kubespray.rows, adoption_kubespray.MACHINES, {"301-319": 90}, adoption_kubespray.SETUP),

@@ -9,6 +9,8 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from lab.prebuilt import bundle_of
+from lab.releases import release
 from lab.settings import Settings
 from tests.e2e.support import Site
 from tests.faults.support.numbered_steps import NumberedStep, span
@@ -30,6 +32,7 @@ class Part:
     kind: see lab.settings.Settings.machines.
     options: the keyword arguments that `rows` takes, out of `reuse`, `seed` and `focus`.
     runs_any_playbook: it runs commands from a page or from a run's output, so its source does not name its playbooks.
+    bundles: the Kubernetes versions to build first, besides the default, the previous and the relinked one.
     """
 
     rows: Callable[..., Iterator[NumberedStep]]
@@ -40,6 +43,7 @@ class Part:
     kind: str = ""
     options: Sequence[str] = ()
     runs_any_playbook: bool = False
+    bundles: Sequence[str] = ()
 
     @property
     def steps(self) -> list[int]:
@@ -49,6 +53,8 @@ class Part:
         self, settings: Settings, work: Path, only: Collection[int], options: Mapping[str, object]
     ) -> Iterator[NumberedStep]:
         """`only` and the results have the campaign's numbers."""
+        for version in self.bundles:
+            bundle_of(settings.cache, release(version))
         offset = self.steps[0] - self.steps[0] % STEPS_PER_PART
         site = Site(replace(settings, cpus=settings.cpus or self.cpus, machines=self.kind), self.machines, work)
         if not self.machines:
