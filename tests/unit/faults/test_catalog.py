@@ -18,7 +18,7 @@ from lab import cilium, settings
 from tests.faults import __main__ as command
 from tests.faults.catalog import CAMPAIGNS
 from tests.faults.simulation import soak
-from tests.faults.support import logged_campaign, numbered_steps
+from tests.faults.support import campaign, logged_campaign, numbered_steps
 from tests.faults.support.campaign import STEPS_PER_PART, Campaign, Part
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.systems import systems_patches
@@ -38,6 +38,7 @@ def test_the_jobs_have_every_step(name: str, monkeypatch: pytest.MonkeyPatch, tm
     # A part may set variables for its playbooks.
     monkeypatch.setattr(os, "environ", dict(os.environ))
     monkeypatch.setattr(cilium, "helm", Mock())
+    monkeypatch.setattr(campaign, "bundle_of", Mock())
     monkeypatch.setattr(systems_patches, "publish", Mock())
     monkeypatch.setattr(cluster, "WORK", tmp_path)
     monkeypatch.setattr(logged_campaign, "LOGS", tmp_path)
@@ -46,6 +47,15 @@ def test_the_jobs_have_every_step(name: str, monkeypatch: pytest.MonkeyPatch, tm
         rows = part.run(lab, tmp_path, (), {"reuse": False, "seed": 1, "focus": ""})
         assert [row.number for row in rows] == part.steps, "update the jobs in tests/faults/catalog.py"
         assert part.steps[0] // STEPS_PER_PART == position
+
+
+def test_a_part_builds_its_bundles_first(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    built = []
+    monkeypatch.setattr(campaign, "bundle_of", lambda _cache, release: built.append(release.kubernetes))
+    monkeypatch.setattr(cluster, "WORK", tmp_path)
+    part = Part(lambda _site, _only: iter([NumberedStep(1, "", "", 0, "", "")]), (), {"1": 1}, "", bundles=["1.34.3"])
+    next(part.run(settings.load({"LAB_NAME": "listed", "XDG_CACHE_HOME": str(tmp_path)}), tmp_path, (), {}))
+    assert built == ["1.34.3"]
 
 
 def test_the_jobs_of_the_soak_have_every_round() -> None:
