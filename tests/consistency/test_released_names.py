@@ -16,7 +16,7 @@ import pytest
 
 from docs.reference import playbooks
 from tests.ansible_run import COLLECTIONS
-from tests.consistency.repo import ROOT, load
+from tests.consistency.repo import ROOT, entry_playbooks, load
 from tests.consistency.rules import rule
 
 RELEASED = load(ROOT / "tests" / "released" / "names.yml")
@@ -70,9 +70,11 @@ def test_the_syntax_check_detects_a_missing_name(tmp_path: Path, task: dict[str,
 
 
 @pytest.mark.slow
-def test_playbooks_load(tmp_path: Path) -> None:
-    done = ansible(tmp_path, "ansible-playbook", "--syntax-check", *qualified("playbooks"))
-    assert done.returncode == 0, done.stderr
+def test_released_and_new_playbooks_load_without_a_warning(tmp_path: Path) -> None:
+    names = {*qualified("playbooks"), *(f"quorum.kubeadm.{path.stem}" for path in entry_playbooks())}
+    inventory = str(ROOT / "inventories" / "lab")
+    done = ansible(tmp_path, "ansible-playbook", "--syntax-check", "-i", inventory, *sorted(names))
+    assert (done.returncode, done.stderr) == (0, "")
 
 
 @pytest.mark.slow

@@ -39,6 +39,7 @@ ANSIBLE_WARNINGS = re.compile(
     r"Could not match supplied host pattern\S* \S+ \S+|Found variable using reserved name \S+"
     r"|discovered Python interpreter|will be removed from ansible-core|Encountered \d+ template error"
     r"|found a duplicate dict key|Found duplicate mapping key \S+|loop variable \S+ is already in use"
+    r"|\S+ is empty and had no tasks"
 )
 # Output that is not meant for people: a debug task that prints a mapping, a placeholder, and the prompt of `pause`.
 RAW_OUTPUT = re.compile(r'"msg": (?:\[ )?\{ "\w+"|<host>|Pausing for \d+ seconds')
