@@ -44,9 +44,11 @@ def stranded(
     Each of these evictions passes a dry run. An operator may change its budget once the node is cordoned.
     """
     for budget in budgets:
+        if budget.owner_groups:
+            continue
         covered = [pod for pod in pods if pod.ready and budget.covers(pod) and not storage_operator(pod, [budget])]
         stuck = [pod for pod in covered if not (pod.tolerates_cordon or any(map(pod.may_move_to, others)))]
-        if budget.owner_groups or not 0 < budget.allowed < len(stuck):
+        if not 0 < budget.allowed < len(stuck):
             continue
         found = f"PDB {budget.title} {budget.numbers}; {len(stuck)} are on {node}, and no other node can run them"
         step = f"Add or uncordon a worker, or let PDB {budget.title} allow {len(stuck)} disruptions"
