@@ -19,7 +19,6 @@ Script = tuple[str, str]
 PLANES = "cp1,cp2,cp3"
 KUBECTL = f"kubectl --kubeconfig {ADMIN_CONF}"
 MANIFESTS = "/etc/kubernetes/manifests"
-ETCD_PKI = "/etc/kubernetes/pki/etcd"
 DROP_IN = "/var/lib/kubelet/config.d/90-fault.conf"
 
 

@@ -8,7 +8,8 @@ from __future__ import annotations
 import json
 import shlex
 
-from tests.faults.diagnosis.diagnosis_faults import ETCD_PKI, KUBECTL, MANIFESTS, Fault, kubectl, on
+from tests.faults.diagnosis.diagnosis_faults import KUBECTL, MANIFESTS, Fault, kubectl, on
+from tests.faults.support.cases import ETCD_PKI
 
 RESTART_KUBELET = "systemctl restart --no-block kubelet"
 

@@ -16,11 +16,11 @@ from tests.e2e.upgrading import Watched
 from tests.faults.support.steps import problem_of
 
 BACKUPS = "/var/backups/kubernetes"
-_ETCD_PKI = "/etc/kubernetes/pki/etcd"
+ETCD_PKI = "/etc/kubernetes/pki/etcd"
 # For the member on the machine that runs it.
 ETCDCTL = (
-    f"etcdctl --endpoints=https://127.0.0.1:2379 --cacert={_ETCD_PKI}/ca.crt "
-    f"--cert={_ETCD_PKI}/healthcheck-client.crt --key={_ETCD_PKI}/healthcheck-client.key"
+    f"etcdctl --endpoints=https://127.0.0.1:2379 --cacert={ETCD_PKI}/ca.crt "
+    f"--cert={ETCD_PKI}/healthcheck-client.crt --key={ETCD_PKI}/healthcheck-client.key"
 )
 # The delay between losing a machine and running the command, which is refused until the machine's Lease is old enough
 # to consider it dead.

@@ -7,8 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator
 
-from lab import bundle
-from lab.releases import RELEASES, release
+from lab.releases import RELEASES
 from tests.e2e.support import Site, extra_vars
 from tests.e2e.upgrading import GENTLY
 from tests.faults.install.reset import CONFIRM, RESET
@@ -41,7 +40,6 @@ class PreviewCampaign:
         self.site.kubectl("create", "configmap", name)
 
     def begin(self) -> str:
-        bundle.make_bundle(self.site.settings.cache, release(PREVIEW))
         return install(self.site) or self.back_up()
 
     def back_up(self) -> str:
