@@ -62,6 +62,12 @@ def _configured(present: Iterable[str], plan: Facts, request: SiteRequest) -> se
     return staying if request.new is None else staying.intersection(request.new)
 
 
+def _monitored(plan: Facts, layout: Facts) -> set[str]:
+    """Includes idle workers, because their receipts do not cover monitoring."""
+    reached = {name for name, action in plan["hosts"].items() if action != UNREACHABLE}
+    return reached.union(layout["monitors"]) if layout["monitors"] else set()
+
+
 def stage_hosts(plan: Facts, layout: Facts, request: SiteRequest) -> dict[str, list[str]]:
     """The hosts to check for each later stage. The plan may be a refused one."""
     present = {name for name, action in plan["hosts"].items() if action != UNREACHABLE}.difference(plan["idle"])
@@ -69,7 +75,7 @@ def stage_hosts(plan: Facts, layout: Facts, request: SiteRequest) -> dict[str, l
         "etcd_members": sorted(present.intersection(layout["etcd_hosts"])),
         "kubelets": sorted(present.intersection(layout["nodes"])),
         "backups": sorted(_configured(present, plan, request).intersection(request.with_backups)),
-        "monitoring": sorted(present.union(layout["monitors"])) if layout["monitors"] else [],
+        "monitoring": sorted(_monitored(plan, layout)),
     }
 
 
@@ -120,7 +126,7 @@ class SiteSchedule:
             self._in(JOIN_CONTROL_PLANE_GROUP, JOIN_WORKER_GROUP),
         )
         configured = self._configured(present)
-        monitored = present | set(layout["monitors"]) if layout["monitors"] and not request.check_mode else set()
+        monitored = set() if request.check_mode else _monitored(self._plan, layout)
         planes, balancers = present.intersection(layout["control_planes"]), present & set(layout["load_balancers"])
         return {
             "kube_site_etcd_guard": {name for name in planes if self._is_unguarded(name)},
