@@ -115,7 +115,7 @@ CAMPAIGNS = {
     ),
     "local-proxies": Campaign(
         "A cluster without a VIP, in two routed subnets, survives failures and every operation",
-        [Part(local_proxies.rows, local_proxies.MACHINES, {"1-18": 90}, local_proxies.SETUP, runs_any_playbook=True)],
+        [Part(local_proxies.rows, local_proxies.MACHINES, {"1-19": 90}, local_proxies.SETUP, runs_any_playbook=True)],
         is_relinked=True,
     ),
     "first-use": Campaign(

@@ -14,6 +14,7 @@ import yaml
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from bench.operations import missed_only_gaps
 from bench.priority import prioritizing
+from lab import inventory, nodes
 from lab.podman import containers
 from tests.faults.install.reset import ResetCampaign
 from tests.faults.networking import local_proxies_gaps
@@ -26,7 +27,7 @@ from tests.monitoring.monitor import Monitor
 
 CONFIRM = "confirm=kubernetes"
 CA, PROXY_CA = "/etc/kubernetes/pki/ca.crt", "/etc/haproxy/kube-ca.crt"
-MONITOR, REMOVED = "w1", "w2"
+MONITOR, SECOND_MONITOR, REMOVED = "w1", "w3", "w2"
 
 
 def issue_kubeconfig(lab: ProxyLab) -> str:
@@ -104,12 +105,13 @@ def move_control_plane(lab: ProxyLab) -> str:
     return problem
 
 
-def monitor(lab: ProxyLab) -> str:
-    """The first run must be `site`, which also enables HAProxy's metrics."""
-    group = {"all": {"children": {"kube_monitor": {"hosts": {MONITOR: None}}}}}
+def set_monitors(lab: ProxyLab, *names: str) -> None:
+    group = {"all": {"children": {"kube_monitor": {"hosts": dict.fromkeys(names)}}}}
     (lab.site.inventory / "monitors.yml").write_text(yaml.safe_dump(group), encoding="utf-8")
-    lab.verified("site")
-    prometheus = Monitor(lab.site, MONITOR)
+
+
+def scrapes_everything(lab: ProxyLab, name: str) -> str:
+    prometheus = Monitor(lab.site, name)
     wanted = len(lab.planes)
 
     def problem() -> str:
@@ -119,6 +121,24 @@ def monitor(lab: ProxyLab) -> str:
     eventually(problem, 90)
     alerts = sorted({alert["labels"]["alertname"] for alert in prometheus.alerts()})
     return Passed(f"{prometheus.count('up')} targets up; pending or firing: {', '.join(alerts) or 'none'}")
+
+
+def monitor(lab: ProxyLab) -> str:
+    """The first run must be `site`, which also enables HAProxy's metrics."""
+    set_monitors(lab, MONITOR)
+    lab.verified("site")
+    return scrapes_everything(lab, MONITOR)
+
+
+def add_monitor(lab: ProxyLab) -> str:
+    """A worker's join involves only one other machine, but all of them must admit a monitor."""
+    if SECOND_MONITOR not in lab.workers:
+        nodes.up(lab.site.settings, [SECOND_MONITOR])
+        inventory.write(lab.site.settings, lab.site.inventory)
+        lab.refresh()
+    set_monitors(lab, MONITOR, SECOND_MONITOR)
+    lab.verified("add_nodes", f"nodes={SECOND_MONITOR}")
+    return scrapes_everything(lab, SECOND_MONITOR)
 
 
 def remove_worker(lab: ProxyLab) -> str:
@@ -150,6 +170,7 @@ def steps(lab: ProxyLab) -> Steps:
         ("the leader fails with `etcd_election_ms: 500`", local_proxies_gaps.faults_with_short_elections),
         ("`move_node` of a control plane", move_control_plane),
         ("a monitor scrapes every target", monitor),
+        ("so does a second monitor that `add_nodes` has joined", add_monitor),
         ("`remove_node` of a worker leaves no proxy", remove_worker),
         ("`reset` leaves no proxy", reset),
     )
