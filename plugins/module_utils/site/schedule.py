@@ -126,7 +126,6 @@ class SiteSchedule:
             self._in(JOIN_CONTROL_PLANE_GROUP, JOIN_WORKER_GROUP),
         )
         configured = self._configured(present)
-        monitored = set() if request.check_mode else _monitored(self._plan, layout)
         planes, balancers = present.intersection(layout["control_planes"]), present & set(layout["load_balancers"])
         return {
             "kube_site_etcd_guard": {name for name in planes if self._is_unguarded(name)},
@@ -144,8 +143,16 @@ class SiteSchedule:
             "kube_site_backups": configured.intersection(request.with_backups),
             "kube_site_renewal_timer": configured.intersection(request.with_renewal_timer),
             "kube_site_defrag_timer": configured.intersection(request.with_defrag_timer),
-            "kube_site_monitored": monitored.difference(self._plan["due"]),
+            "kube_site_monitored": set() if request.check_mode else self._monitoring_hosts(),
         }
+
+    def _monitoring_hosts(self) -> set[str]:
+        """Only monitors may read a machine's metrics, so a new one also concerns the machines outside the run."""
+        plan, layout = self._plan, self._layout
+        hosts = _monitored(plan, layout)
+        if not set(layout["monitors"]).isdisjoint(self._request.new or ()):
+            hosts |= {*layout["roles"], *layout["workers"]}.difference(plan["hosts"])
+        return hosts.difference(plan["due"])
 
     def _is_serving(self, name: str) -> bool:
         """Whether a load balancer is up to date. Its receipts cover all inputs but those that come from the cluster."""

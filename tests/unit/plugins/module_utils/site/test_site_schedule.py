@@ -111,6 +111,24 @@ def test_monitors_are_checked_but_not_configured_in_check_mode() -> None:
     assert "mon1" in checked.stages()["monitoring"]
 
 
+def test_idle_workers_are_monitored() -> None:
+    world = proven(existing(), *WORKERS)
+    assert world.ask().plan.idle == WORKERS
+    found = schedule(world, monitors=("mon1",))
+    assert hosts_of(found, "monitored") == set(found.stages()["monitoring"]) == {*world.hosts, "mon1"}
+    assert not hosts_of(schedule(world), "monitored")
+
+
+@pytest.mark.parametrize(("new", "outside"), [("lb1", set()), ("lb2", {"cp3", "w1"})])
+def test_machines_outside_the_run_admit_a_new_monitor_unless_they_are_lost(new: str, outside: set[str]) -> None:
+    world = existing()
+    plan = world.ask().plan.as_dict()
+    plan["hosts"] = {"lb1": "keep", "lb2": "keep", "cp1": "keep", "w2": "unreachable"}
+    plan["due"] = ["cp2"]
+    found = SiteSchedule(plan, {**layout(world), "monitors": ["lb2"]}, world.nodes, SiteRequest(new=[new]))
+    assert hosts_of(found, "monitored") == {"lb1", "lb2", "cp1", *outside}
+
+
 def test_only_unguarded_members_are_guarded() -> None:
     world = existing()
     world.kubernetes("cp1")["etcd_start"] = {"without_data": "bootstraps"}
