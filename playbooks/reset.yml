@@ -87,6 +87,7 @@
       quorum.kubeadm.run_lock:
         state: host_locked
       when: not ansible_check_mode and __reset_checked is reachable
+      any_errors_fatal: true
 
     - name: Reset | Reset the host
       quorum.kubeadm.node_reset: *reset_this_host

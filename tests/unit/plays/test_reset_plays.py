@@ -22,3 +22,12 @@ def test_unreachable_host_is_reported_and_the_others_are_reset(tmp_path: Path) -
     (reset,) = [call for call in plays.of("node_reset") if not call.check]
     assert (reset.host, reset.arguments["force"], reset.arguments["cni_files"]) == ("w1", False, ["a.conf", "b.conf"])
     assert "1 of 2 hosts failed: w2" in plays.output
+
+
+def test_no_host_is_reset_if_one_is_locked(tmp_path: Path) -> None:
+    plays = serving(tmp_path)
+    plays.answers["node_reset"] = {"*": {"steps": ["stop and disable kubelet.service"], "leftovers": []}}
+    plays.answers["run_lock"] = {"*": {}, "w2": {"failed": True, "msg": "Another run is changing this cluster"}}
+    assert plays.play("reset", *CONFIRM, "-e", "nodes=all") != 0
+    assert "Another run is changing this cluster" in plays.output
+    assert {call.check for call in plays.of("node_reset")} == {True}

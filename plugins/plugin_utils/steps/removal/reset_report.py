@@ -8,7 +8,8 @@ with `run_once`.
 
 Options:
     hosts: The hosts to report on.
-    registers: Variables with the registered results. The last one that a host has is used.
+    registers: Variables with the registered results. The last one is used, unless an earlier one shows that the host
+        was unreachable.
     before: Set to true before the reset. Then the module fails only if a host was refused, and prints only such hosts.
         In check mode it also prints the steps.
 
@@ -46,7 +47,7 @@ class Step(PlanAction):
 
     def plan(self, options: dict[str, Any], task_vars: Mapping[str, Any]) -> dict[str, Any]:
         hostvars, planned = task_vars["hostvars"], options["before"]
-        registered = {name: self._last_result(hostvars[name], options["registers"]) for name in options["hosts"]}
+        registered = {name: self._result(hostvars[name], options["registers"]) for name in options["hosts"]}
         results = [host_result(name, of_host, planned=planned) for name, of_host in registered.items()]
         # An unreachable host does not block the others. In check mode it fails here, because no later report follows.
         stops = [item for item in results if not item.is_success and not (planned and item.state == "unreachable")]
@@ -62,8 +63,7 @@ class Step(PlanAction):
         color = constants.COLOR_ERROR if failed else constants.COLOR_OK
         self.messages.display(report(results, steps, width), color=color)
 
-    def _last_result(self, variables: Any, registers: list[str]) -> dict[str, Any]:
-        """The result in the last register whose task was not skipped."""
+    def _result(self, variables: Any, registers: list[str]) -> dict[str, Any]:
+        """An earlier success must not stand in for a task that did not run."""
         results = [plain(variables.get(register) or {}) for register in registers]
-        present = [result for result in results if result and not result.get("skipped")]
-        return present[-1] if present else {}
+        return next((result for result in results if result.get("unreachable")), results[-1])

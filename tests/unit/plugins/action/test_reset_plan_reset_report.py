@@ -84,7 +84,7 @@ def test_a_refusal_has_its_four_parts(monkeypatch: pytest.MonkeyPatch) -> None:
 def report(
     monkeypatch: pytest.MonkeyPatch, results: dict[str, Any], *, before: bool = False, check: bool = False
 ) -> tuple[dict[str, Any], str]:
-    args = {"hosts": list(results), "registers": ["look", "done"], "before": before}
+    args = {"hosts": list(results), "registers": ["look"] if before else ["look", "done"], "before": before}
     return run(monkeypatch, ResetReport, args, results, check=check)
 
 
@@ -94,7 +94,8 @@ def test_the_last_word_of_each_host_counts(monkeypatch: pytest.MonkeyPatch) -> N
         # This host did not respond, so the second task was skipped.
         "w2": {"look": AWAY, "done": {"skipped": True}},
         "w3": {"look": BLANK, "done": STAYED},
-        "w4": {},
+        # This host dropped out of the play after the check.
+        "w4": {"look": {"steps": ["stop"], "leftovers": []}},
     }
     result, printed = report(monkeypatch, hosts)
     assert result["states"] == {"w1": "blank", "w2": "unreachable", "w3": "leftovers", "w4": "failed"}
