@@ -25,6 +25,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.unfinished imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, open_api
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lease as run_lease
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock import lock as run_lock
+from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.host_lock_file import RECORDED
 from ansible_collections.quorum.kubeadm.plugins.modules.run_lock import SPEC
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.base import CollectionAction
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.actions.plain_values import plain
@@ -200,7 +201,7 @@ class ActionModule(CollectionAction):
             raise InputError(
                 "A run without the cluster lock cannot lock a host", next_step="Take the lock first, with `state: held`"
             )
-        claim = {key: held[key] for key in ("run", "playbook", "place", "cluster")}
+        claim = {key: held[key] for key in RECORDED} | {"running": controller_lock.running(locks_directory())}
         done: dict[str, Any] = self._execute_module(
             module_name="quorum.kubeadm.run_lock",
             module_args={"state": "host_locked", "claim": claim},

@@ -28,8 +28,8 @@ options:
     description:
       - V(held) takes the lock.
       - V(host_locked) places a lock file on the task's host for half an hour, which keeps the lock valid without the
-        API. Use it in runs that start or stop the API. It fails if another run has locked the host. A file left behind
-        by an earlier run with the same Ansible host, user and cluster is replaced.
+        API. Use it in runs that start or stop the API. It fails if another run has locked the host. The file of a run
+        of the same user and Ansible host is replaced if that run has ended.
       - V(released) releases the lock before the run exits.
     type: str
     choices: [held, host_locked, released]

@@ -17,6 +17,7 @@ from .lock import LockHolder
 
 LOCK_FILE = "/run/quorum-kubeadm/run.json"
 WAIT_SECONDS = 3.0
+RECORDED = ("run", "playbook", "place", "cluster")
 
 
 def _read(path: str) -> dict[str, Any] | None:
@@ -36,16 +37,16 @@ def read_holder(run: Mapping[str, Any], now: float, path: str = LOCK_FILE) -> Lo
 def _require_free(run: Mapping[str, Any], now: float, path: str) -> None:
     other = read_holder(run, now, path)
     if other:
-        raise run_lock.refused_error(
-            other, path, NextStep(Wait("that run has ended"), OR, ". If it was killed, delete this file on the host")
-        )
+        step = NextStep(Wait("the lock has expired"), OR, ". If that run has ended, delete this file on the host")
+        raise run_lock.refused_error(other, path, step)
 
 
 def lock_host(run: Mapping[str, Any], now: float, *, check_mode: bool, path: str = LOCK_FILE) -> None:
-    """Lock the host for a run (run, playbook, place, cluster). Raises RefusedError when another run has locked it."""
+    """Lock the host for a run, which has RECORDED and `running`. Raises RefusedError when another run has locked it."""
     _require_free(run, now, path)
     if check_mode:
         return
     with operation(WAIT_SECONDS, f"{path}.lock"):
         _require_free(run, now, path)
-        write_file(path, json.dumps({**run, "since": now, "until": now + run_lock.LOCK_FILE_SECONDS}))
+        recorded = {key: run[key] for key in RECORDED}
+        write_file(path, json.dumps({**recorded, "since": now, "until": now + run_lock.LOCK_FILE_SECONDS}))

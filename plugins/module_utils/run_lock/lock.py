@@ -142,13 +142,14 @@ def released_lease(lease: Mapping[str, Any] | None, run: RunIdentity) -> Object 
 def lock_file_holder(lock_file: Mapping[str, Any] | None, mine: Mapping[str, Any], now: float) -> LockHolder | None:
     """Return the other run that locked the host with this file, or None if this run may use the host.
 
-    A file from the same controller, user and cluster must be stale, because this run holds the controller's lock.
+    mine: `running` lists the runs of the same user and controller that have not ended. Comparing clusters would not
+    do, because a cluster without a VIP is identified by a control plane's address, which may have changed since.
     """
     if not lock_file or now >= float(lock_file.get("until") or 0):
         return None
     if lock_file.get("run") == mine["run"]:
         return None
-    if (lock_file.get("place"), lock_file.get("cluster")) == (mine["place"], mine["cluster"]):
+    if lock_file.get("place") == mine["place"] and lock_file.get("run") not in mine.get("running", ()):
         return None
     times = (float(lock_file.get(key) or 0) for key in ("since", "until"))
     return LockHolder(str(lock_file.get("run")), str(lock_file.get("playbook") or ""), *map(format_time, times))

@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A per-user, per-cluster flock on the controller. It needs no API and is released when its process exits.
 
-The directory holds one file per cluster, and a `place` file with the directory's random ID. A run that holds the flock
-knows that every earlier run with the same ID has exited.
+The directory holds one file per cluster, and a `place` file with the directory's random ID. A run with that ID has
+ended unless it holds one of the flocks.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ import os
 import secrets
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
+from pathlib import Path
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.lock import LockHolder
@@ -69,11 +70,22 @@ def read_holder(directory: str, cluster: str) -> LockHolder | None:
     if not os.path.isdir(directory):
         return None
     with _exclusive(directory):
-        descriptor = _open(directory, cluster)
-        try:
-            return None if _try_lock(descriptor) else _read_file(descriptor)
-        finally:
-            os.close(descriptor)
+        return _holder(_open(directory, cluster))
+
+
+def running(directory: str) -> list[str]:
+    """The runs that have locked any cluster."""
+    with _exclusive(directory):
+        holders = [_holder(os.open(path, os.O_RDWR | os.O_CLOEXEC)) for path in Path(directory).glob("*.lock")]
+    return [holder.run for holder in holders if holder]
+
+
+def _holder(descriptor: int) -> LockHolder | None:
+    """Closes the descriptor."""
+    try:
+        return None if _try_lock(descriptor) else _read_file(descriptor)
+    finally:
+        os.close(descriptor)
 
 
 def directory_id(directory: str) -> str:

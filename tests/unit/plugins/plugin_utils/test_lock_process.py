@@ -181,6 +181,16 @@ def lock(world: Controller, run: str) -> int:
     return descriptor
 
 
+def test_runs_of_all_clusters_are_listed_until_they_end(world: Controller) -> None:
+    directory = str(world.path / "locks")
+    first, second = lock(world, "first"), controller_lock.acquire(directory, "https://192.0.2.1:6443", {"run": "other"})
+    assert isinstance(second, int)
+    assert sorted(controller_lock.running(directory)) == ["first", "other"]
+    os.close(first)
+    assert controller_lock.running(directory) == ["other"]
+    os.close(second)
+
+
 def test_the_lock_process_of_an_ended_run_is_waited_for(world: Controller) -> None:
     descriptor = lock(world, gone())
     with ThreadPoolExecutor() as pool:

@@ -26,7 +26,7 @@ def claim_path(tmp_path: Path) -> str:
 
 def test_one_run_has_the_lock_file_until_it_expires(path: str) -> None:
     lock_host(ALICE, 1000.0, check_mode=False, path=path)
-    lock_host(ALICE, 1100.0, check_mode=False, path=path)
+    lock_host({**ALICE, "running": [ALICE["run"]]}, 1100.0, check_mode=False, path=path)
     assert json.loads(Path(path).read_text()) == {**ALICE, "since": 1100.0, "until": 1100.0 + LOCK_FILE_SECONDS}
     assert stat.S_IMODE(Path(path).stat().st_mode) == 0o600
     before = Path(path).read_text()

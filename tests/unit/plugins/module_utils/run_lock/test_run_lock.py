@@ -190,6 +190,7 @@ def test_two_runs_never_hold_the_lock_at_once_and_the_token_only_grows(
 
 
 MINE = {"run": BOB.id, "playbook": "site.yml", "place": "here", "cluster": "https://192.0.2.100:6443"}
+RUNNING = "bob@ci:21:cccc"
 
 
 @pytest.mark.parametrize(
@@ -199,15 +200,20 @@ MINE = {"run": BOB.id, "playbook": "site.yml", "place": "here", "cluster": "http
         ({"run": BOB.id}, True),
         ({"until": 1000.0}, True),
         ({"place": "here"}, True),
-        ({"place": "here", "cluster": "https://192.0.2.200:6443"}, False),
+        ({"place": "here", "cluster": "https://192.0.2.200:6443"}, True),
+        ({"place": "here", "cluster": "https://192.0.2.200:6443", "run": RUNNING}, False),
     ],
 )
 def test_a_lock_file_refuses_others_until_it_expires_or_its_run_has_ended(other: dict[str, object], free: bool) -> None:
     claim = {**MINE, "run": ALICE.id, "place": "there", "since": 0.0, "until": 1000.5, **other}
-    holder = run_lock.lock_file_holder(claim, MINE, now=1000.0)
+    holder = run_lock.lock_file_holder(claim, {**MINE, "running": [BOB.id, RUNNING]}, now=1000.0)
     assert (holder is None) == free
     if holder:
-        assert (holder.run, holder.since, holder.until) == (ALICE.id, "1970-01-01T00:00:00Z", "1970-01-01T00:16:40Z")
+        assert (holder.run, holder.since, holder.until) == (
+            claim["run"],
+            "1970-01-01T00:00:00Z",
+            "1970-01-01T00:16:40Z",
+        )
 
 
 def test_holder_as_text() -> None:
