@@ -121,7 +121,7 @@ def on_running_cluster(lab: FirstUseLab, names: Sequence[str]) -> str:
     again = lab.shell(command, check=False)
     require(contents() == before, f"init has changed {INVENTORY}")
     require(again.status and "init_dir" in again.text, "init has not refused the existing directory with a next step")
-    refused(lab, f"{command} -e init_dir=another", "docs/nodes.md", directory="another")
+    refused(lab, f"{command} -e init_dir=another", "init_add", directory="another")
     lab.replace_machines([FOREIGN])
     try:
         on_foreign_node(lab, FOREIGN)
