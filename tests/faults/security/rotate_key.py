@@ -98,7 +98,7 @@ class RotationCampaign:
     def planned(self) -> str:
         """`--check` must print the plan and change nothing."""
         run = self.site.play(ROTATE, "--check")
-        wrong = [] if "make key2" in run.text and not run.status else [f"status {run.status}, or no plan"]
+        wrong = [] if "create key2" in run.text and not run.status else [f"status {run.status}, or no plan"]
         return "; ".join(wrong) or (f"changed {run.changed()}" if run.changed() else "")
 
     def watched(self) -> str:
