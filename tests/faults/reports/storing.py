@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
@@ -19,6 +20,7 @@ from tests.faults.reports.attempts import Attempt
 from tests.faults.reports.provenance import Repository
 
 LOCK = RESULTS_DIR / "faults.lock"
+HOME_DIRECTORY = re.compile(r"(?<![\w.])/(?:root|home/[\w-]+)(?=/)")
 
 
 def record(
@@ -28,18 +30,24 @@ def record(
     attempt = Attempt(tuple(points), repository.commit(), seed)
     results = Results(name, f"python3 -m tests.faults {name}", report.RESULTS)
     results.data["commit"] = attempt.commit
+    rows = ({**row, "problem": _portable(row["problem"], repository)} for row in _while_unchanged(found, repository))
     began = time.monotonic()
     _store_attempt(name, attempt)
     try:
-        has_passed = _store_each(results, _while_unchanged(found, repository), points)
+        has_passed = _store_each(results, rows, points)
         attempt = replace(attempt, outcome=attempts.PASSED if has_passed else attempts.FAILED)
     except Exception as error:
-        text = " ".join(f"{type(error).__name__}: {error}".replace(str(repository.path), ".").split())
+        text = " ".join(_portable(f"{type(error).__name__}: {error}", repository).split())
         attempt = replace(attempt, outcome=attempts.ABORTED, error=text[:300])
         raise
     finally:
         _store_attempt(name, replace(attempt, seconds=round(time.monotonic() - began)))
     return attempt.outcome == attempts.PASSED
+
+
+def _portable(text: str, repository: Repository) -> str:
+    """The results are committed, so they must not contain paths of the machine that ran them."""
+    return HOME_DIRECTORY.sub("~", text.replace(str(repository.path), "."))
 
 
 def _while_unchanged(found: Iterable[dict[str, Any]], repository: Repository) -> Iterator[dict[str, Any]]:

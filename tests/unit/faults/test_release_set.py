@@ -247,6 +247,13 @@ def results(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
     return tmp_path
 
 
+def test_a_stored_failure_has_no_path_of_the_machine(repository: Repository, results: Path) -> None:
+    home = Path("/home", "alice")
+    problem = f"{repository.path}/site.yml, {home}/cluster and /var/lib/root/x"
+    assert not record("reset", [{"number": 1, "problem": problem}], (), 1, repository)
+    assert (load("reset", results) or {})["runs"][0]["problem"] == "./site.yml, ~/cluster and /var/lib/root/x"
+
+
 def test_a_campaign_records_nothing_after_the_product_has_changed(repository: Repository, results: Path) -> None:
     def rows() -> Iterator[dict[str, Any]]:
         (repository.path / "README.md").write_text("documentation is not the product")
