@@ -120,7 +120,7 @@ CAMPAIGNS = {
     ),
     "first-use": Campaign(
         "The README's commands and the manual's numbered steps work as written",
-        [Part(first_use.rows, first_use.MACHINES, {"1-8": 35, "9-13": 35}, first_use.SETUP, runs_any_playbook=True)],
+        [Part(first_use.rows, first_use.MACHINES, {"1-8": 35, "9-12": 25}, first_use.SETUP, runs_any_playbook=True)],
         is_relinked=True,
     ),
     "install": Campaign(
@@ -382,6 +382,7 @@ CAMPAIGNS = {
         [
             Part(supplied.rows, supplied_cluster.MACHINES, SUPPLIED_JOBS, supplied.SETUP, options=REUSE),
             Part(untested_addons.rows, (), {"101-114": 40}, untested_addons.SETUP),
+            Part(first_use.https_rows, first_use.MACHINES, {"201-203": 15}, first_use.SETUP, runs_any_playbook=True),
         ],
         left_out="it needs supplied images and charts",
     ),

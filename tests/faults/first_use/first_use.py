@@ -3,9 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A new user's first hour: the README's commands and the manual's numbered steps, read from their text.
 
-With --keep, it can resume at any step. Steps 3 to 6 need the cluster of step 2, steps 10 to 13 that of step 9, and the
-others start afresh. Step 4 also runs after step 11. Step 13 needs step 6 or 12, Debian's pebble, and cert-manager's
-chart and images in ADDON_FILES (see lab/README.md):
+With --keep, it can resume at any step. Steps 3 to 6 need the cluster of step 2, steps 10 to 12 that of step 9, and the
+others start afresh. Step 4 also runs after step 11:
 
     python3 -m tests.faults first-use --keep --points 2-3
 
@@ -41,7 +40,7 @@ from tests.lanes import KUBE_VERSION
 
 NAME = "first-use"
 MACHINES = ("cp1", "cp2", "cp3")
-ON_EXISTING_CLUSTER = (*range(3, 7), *range(10, 14))
+ON_EXISTING_CLUSTER = (*range(3, 7), *range(10, 13))
 BACKUP_TIMER = "quorum-kubeadm-etcd-backup.timer"
 TIMERS = (BACKUP_TIMER, "quorum-kubeadm-certificates.timer")
 TEST_TOOLS = {"ansible-lint", "hypothesis", "kubernetes", "molecule", "mypy", "pytest", "ruff"}
@@ -223,11 +222,29 @@ def groups(lab: FirstUseLab) -> dict[int, Steps]:
     }
 
 
-def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+def new_lab(site: Site) -> FirstUseLab:
     # A lab for monitors has the package repository.
     lab = FirstUseLab(Site(replace(site.settings, monitored=True, isolated=True), MACHINES, site.work), NAME)
     # All steps use the same mock upstream, because another one would have another signing key.
     lab.site.releases = (RELINKED, KUBE_VERSION)
+    return lab
+
+
+def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    lab = new_lab(site)
     if min(only, default=0) in ON_EXISTING_CLUSTER:
         lab.update_collection()
     return lab.rows(groups(lab), only)
+
+
+def https_rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
+    """A part of the campaign `supplied`, because it needs cert-manager's chart and images."""
+    lab = new_lab(site)
+    if min(only, default=1) > 1:
+        lab.update_collection()
+    steps = [
+        ("the README on three machines", partial(follow_readme, lab, MACHINES)),
+        ("applications.md: the first application", partial(first_use_runbooks.first_application, lab)),
+        ("applications.md: it gets a TLS certificate", partial(first_use_tasks.add_https, lab)),
+    ]
+    return lab.rows({1: steps}, only)

@@ -112,5 +112,4 @@ def steps(lab: FirstUseLab) -> Steps:
         ("upgrade.md: the cluster is upgraded", partial(upgrade, lab)),
         ("nodes.md: a worker is added", partial(add_worker, lab)),
         ("applications.md: the first application responds there too", partial(runbooks.first_application, lab)),
-        ("applications.md: it gets a TLS certificate", partial(add_https, lab)),
     ]
