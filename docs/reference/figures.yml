@@ -15,8 +15,7 @@ The quick start's cluster:
     During planned operations, a new `kubectl get nodes` starts every 0.5 s with the [unedited kubeconfig](teams.md#the-admin-kubeconfig).
     A *gap* is the longest time between two successful commands, so it cannot be shorter than that. kubectl has CPU priority, as do etcd,
     the API servers and the proxies. The long-running client is the official Python client, which reads the kubeconfig only once. The DNS
-    name is in `/etc/hosts`, with the affected machine's address first. Only `recover_quorum` was measured on an otherwise idle host, so
-    the other durations may be too long.
+    name is in `/etc/hosts`, with the affected machine's address first. The host is otherwise idle.
 
     `recover_quorum` starts 10 s after the machines are lost. Without quorum, the surviving API server and etcd keep more than one of the
     two cores busy, so they get no priority over Ansible in this step. The margin is small, and a slower host misses these targets.
