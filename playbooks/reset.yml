@@ -65,6 +65,7 @@
         ports: "{{ [kube_api_port | int, kube_api_bind_port | int, 10250, 2379, 2380] }}"
       register: __reset_checked
       check_mode: true
+      changed_when: ansible_check_mode and __reset_checked is changed
       ignore_unreachable: true
       ignore_errors: true # noqa: ignore-errors - the next task reports all refused hosts, and stops
 

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 from tests.unit.plays.rehearsal import serving
@@ -26,8 +27,11 @@ def test_unreachable_host_is_reported_and_the_others_are_reset(tmp_path: Path) -
 
 def test_no_host_is_reset_if_one_is_locked(tmp_path: Path) -> None:
     plays = serving(tmp_path)
-    plays.answers["node_reset"] = {"*": {"steps": ["stop and disable kubelet.service"], "leftovers": []}}
+    plays.answers["node_reset"] = {"*": {"changed": True, "steps": ["stop kubelet.service"], "leftovers": []}}
     plays.answers["run_lock"] = {"*": {}, "w2": {"failed": True, "msg": "Another run is changing this cluster"}}
     assert plays.play("reset", *CONFIRM, "-e", "nodes=all") != 0
     assert "Another run is changing this cluster" in plays.output
     assert {call.check for call in plays.of("node_reset")} == {True}
+    assert set(re.findall(r"changed=(\d+)", plays.output)) == {"0"}
+    assert plays.play("reset", *CONFIRM, "-e", "nodes=w1", "--check") == 0
+    assert "changed=1" in plays.output
