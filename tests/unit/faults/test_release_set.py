@@ -248,10 +248,10 @@ def results(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
 
 
 def test_a_stored_failure_has_no_path_of_the_machine(repository: Repository, results: Path) -> None:
-    home = Path("/home", "alice")
-    problem = f"{repository.path}/site.yml, {home}/cluster and /var/lib/root/x"
+    home, other = Path("/home", "alice"), Path("/var/lib/root", "x")
+    problem = f"{repository.path}/site.yml, {home}/cluster and {other}"
     assert not record("reset", [{"number": 1, "problem": problem}], (), 1, repository)
-    assert (load("reset", results) or {})["runs"][0]["problem"] == "./site.yml, ~/cluster and /var/lib/root/x"
+    assert (load("reset", results) or {})["runs"][0]["problem"] == f"./site.yml, ~/cluster and {other}"
 
 
 def test_a_campaign_records_nothing_after_the_product_has_changed(repository: Repository, results: Path) -> None:
