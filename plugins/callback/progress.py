@@ -57,6 +57,7 @@ import os
 import sys
 import threading
 import time
+from collections import Counter
 from collections.abc import Callable
 from typing import Any
 
@@ -166,11 +167,14 @@ class CallbackModule(DefaultCallback):
         self._reporter = Reporter(write, time.monotonic)
         self._new_play: Any = None
         self._list_changes = False
+        # By host: the changes that tasks with `check_mode: true` predicted in a real run. Ansible counts them as made.
+        self._predicted: Counter[str] = Counter()
         self._stopped = threading.Event()
 
     @event
     def v2_playbook_on_start(self, _playbook: Any) -> None:
         self._reporter = Reporter(write, time.monotonic)
+        self._predicted.clear()
         self._stopped = threading.Event()
         # After Ctrl-C or a fatal error there is no final event, but errors that were held back must still be printed.
         atexit.register(self._stop)
@@ -220,6 +224,8 @@ class CallbackModule(DefaultCallback):
         self._task_ended(result)
         if is_builtin(result.task, "debug") and (message := text.debug_message(result.result)):
             self._reporter.add(notice_for(Kind.INFO, result, message))
+        elif result.task.check_mode is True and not self._reporter.check_mode:
+            self._predicted[result.host.get_name()] += result.is_changed()
         elif self._list_changes and result.is_changed() and not is_builtin(result.task, "group_by"):
             self._reporter.add(notice_for(Kind.CHANGED, result))
 
@@ -256,7 +262,10 @@ class CallbackModule(DefaultCallback):
     def v2_playbook_on_stats(self, stats: Any) -> None:
         self._stopped.set()
         atexit.unregister(self._stop)
-        self._reporter.run_ended({host: stats.summarize(host) for host in stats.processed})
+        counts = {host: stats.summarize(host) for host in stats.processed}
+        for host, row in counts.items():
+            row["changed"] -= self._predicted[host]
+        self._reporter.run_ended(counts)
 
     # The default callback prints a line for each of the following events. Loops are reported by their final result.
 

@@ -210,6 +210,22 @@ def test_check_and_diff_show_what_would_change(playbook: Playbook) -> None:
 
 
 @pytest.mark.slow
+def test_a_dry_run_inside_a_real_run_is_no_change(playbook: Playbook) -> None:
+    plays = """
+    - name: Files | Write
+      hosts: h1:h2
+      tasks:
+        - {block: [{name: Try, copy: {content: text, dest: file}}], check_mode: true}
+        - {name: Write, copy: {content: text, dest: file}, when: inventory_hostname == 'h2'}
+    """
+    _status, lines, _err = playbook.run(plays, "--diff")
+    assert [line for line in lines if line.startswith(("Changed", "Finished"))] == [
+        "Changed: Write (h2)",
+        "Finished: 2 hosts; changed h2",
+    ]
+
+
+@pytest.mark.slow
 def test_verbose_output_is_that_of_the_default_callback(playbook: Playbook) -> None:
     plays = PASSING.replace("hosts: h*", "hosts: h1")
     ours = playbook.run(plays, "-v")
