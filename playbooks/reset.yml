@@ -87,7 +87,7 @@
     - name: Reset | Lock the host
       quorum.kubeadm.run_lock:
         state: host_locked
-      when: not ansible_check_mode and __reset_checked is reachable
+      when: __reset_checked is reachable
       any_errors_fatal: true
 
     - name: Reset | Reset the host

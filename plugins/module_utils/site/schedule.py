@@ -62,15 +62,18 @@ def _configured(present: Iterable[str], plan: Facts, request: SiteRequest) -> se
     return staying if request.new is None else staying.intersection(request.new)
 
 
+def _reached(plan: Facts) -> set[str]:
+    return {name for name, action in plan["hosts"].items() if action != UNREACHABLE}
+
+
 def _monitored(plan: Facts, layout: Facts) -> set[str]:
     """Includes idle workers, because their receipts do not cover monitoring."""
-    reached = {name for name, action in plan["hosts"].items() if action != UNREACHABLE}
-    return reached.union(layout["monitors"]) if layout["monitors"] else set()
+    return _reached(plan).union(layout["monitors"]) if layout["monitors"] else set()
 
 
 def stage_hosts(plan: Facts, layout: Facts, request: SiteRequest) -> dict[str, list[str]]:
     """The hosts to check for each later stage. The plan may be a refused one."""
-    present = {name for name, action in plan["hosts"].items() if action != UNREACHABLE}.difference(plan["idle"])
+    present = _reached(plan).difference(plan["idle"])
     return {
         "etcd_members": sorted(present.intersection(layout["etcd_hosts"])),
         "kubelets": sorted(present.intersection(layout["nodes"])),
@@ -174,13 +177,12 @@ class SiteSchedule:
         # Without the CA, the run cannot tell whether a node belongs to this cluster.
         if not proxies or (plan["state"] == EXISTING and not plan["ca_pem"]):
             return {}
-        checked = {name for name, action in plan["hosts"].items() if action != UNREACHABLE}
         return {
             "kube_site_local_proxy": proxies
             & self._in(PREPARE_GROUP, INIT_GROUP, JOIN_CONTROL_PLANE_GROUP, JOIN_WORKER_GROUP).union(
                 plan["proxies_outdated"]
             ),
-            "kube_site_other_proxies": proxies.difference(checked, plan["due"])
+            "kube_site_other_proxies": proxies.difference(_reached(plan), plan["due"])
             if self._in(JOIN_CONTROL_PLANE_GROUP)
             else set(),
         }
