@@ -21,7 +21,7 @@ options:
       - V(queried) reads the record, the node's pod network and, on a control plane node, that of the cluster.
       - V(reconciled) makes C(kubeadm-config), C(kubelet-config), the published CAs, the state of a CA rotation and the
         API endpoint match this control plane node.
-      - V(finished) deletes the record and the copy of the snapshot.
+      - V(finished) moves flannel's pods into O(subnets), and deletes the record and the copy of the snapshot.
     type: str
     required: true
     choices: [recorded, queried, reconciled, finished]
@@ -43,6 +43,11 @@ options:
     description: For V(finished), the pod network whose CNI configuration stays. If empty, all files stay.
     type: str
     default: ""
+  subnets:
+    description: For V(finished), the C(podCIDRs) of this host's Node.
+    type: list
+    elements: str
+    default: []
   timeout:
     description: Seconds to wait for the API server, and for kubeadm's dry run.
     type: int
@@ -71,10 +76,14 @@ steps:
   type: list
   elements: str
 notes:
-  description: What remains to be done, each with its command.
-  returned: with O(state=reconciled)
+  description: What the operator must know, and the commands for what remains to be done.
+  returned: with O(state=reconciled) and O(state=finished)
   type: list
   elements: str
+subnets:
+  description: The C(podCIDRs) of each Node.
+  returned: with O(state=reconciled)
+  type: dict
 """
 
 from typing import Any
@@ -94,6 +103,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.host impo
     write_record,
     writer,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.pod_subnet import PodSubnet
 
 SPEC: dict[str, Any] = {
     "state": {"type": "str", "required": True, "choices": ["recorded", "queried", "reconciled", "finished"]},
@@ -102,6 +112,7 @@ SPEC: dict[str, Any] = {
     "config": {"type": "list", "elements": "dict"},
     "endpoint": {"type": "dict"},
     "network": {"type": "str", "default": ""},
+    "subnets": {"type": "list", "elements": "str", "default": []},
     "timeout": {"type": "int", "default": 30},
 }
 REQUIRED = [("state", "recorded", ["playbook"]), ("state", "reconciled", ["config", "endpoint"])]
@@ -114,8 +125,9 @@ def run(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, An
     if state == "queried":
         return {"changed": False, "node": read_node(host, lambda: own_api(host, timeout, dry_run=True))}
     if state == "finished":
-        steps = finish(host, write, params["network"])
-        return {"changed": bool(steps), "steps": steps}
+        steps, notes = PodSubnet(host, params["subnets"], check_mode).restore()
+        steps += finish(host, write, params["network"])
+        return {"changed": bool(steps), "steps": steps, "notes": notes}
 
     def generate(documents: list[dict[str, Any]]) -> dict[str, str]:
         return StaticPodHost().generate_manifests("kubeadm", documents, timeout)

@@ -49,8 +49,15 @@
       ansible.builtin.include_tasks: cilium.yml
       when: __reconcile.plan.network == 'cilium'
 
-- name: restore | match_hosts | Delete the record and the other pod network's configuration
+- name: restore | match_hosts | Match the node's pod network to the cluster, and delete the record
   quorum.kubeadm.reconcile_step:
     state: finished
     network: "{{ __reconcile.plan.network }}"
+    subnets: "{{ hostvars[__reconcile.plan.source].__reconciled.subnets[inventory_hostname] | default([]) }}"
+  register: __reconcile_finished
   when: __reconcile_node.node is defined
+
+- name: restore | match_hosts | Show the nodes whose pod subnet has changed
+  ansible.builtin.debug:
+    msg: "{{ __reconcile_finished.notes | join('\n') }}"
+  when: __reconcile_finished.notes | default([]) is truthy

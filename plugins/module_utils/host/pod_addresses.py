@@ -23,13 +23,18 @@ def _network(host: Host) -> str:
     return str(json_object(host.read_text(f"{CONFIGS}/{names[0]}") or "").get("name") or "") if names else ""
 
 
-def _old_reservations(host: Host) -> dict[str, str]:
-    """The container ID in each file."""
-    network, latest = _network(host), (time.time() - MIN_AGE_SECONDS) * 1e9
+def reservations(host: Host) -> dict[str, str]:
+    """The container ID in each file. A file's name is the address."""
+    network = _network(host)
     folder = f"{RESERVATIONS}/{network}"
     paths = [f"{folder}/{name}" for name in host.names(folder) if network and is_address(name)]
-    old = [path for path in paths if (identity := host.identity(path)) and identity[1] < latest]
-    return {path: next(iter((host.read_text(path) or "").split()), "") for path in old}
+    return {path: next(iter((host.read_text(path) or "").split()), "") for path in paths}
+
+
+def _old_reservations(host: Host) -> dict[str, str]:
+    latest = (time.time() - MIN_AGE_SECONDS) * 1e9
+    found = reservations(host)
+    return {path: found[path] for path in found if (identity := host.identity(path)) and identity[1] < latest}
 
 
 def leaked_reservations(host: Host) -> list[str]:

@@ -41,6 +41,7 @@ from ..load_balancer.endpoint_change import Endpoint
 from ..pod_network.running import read_networks
 from .configuration import Document, RunningControlPlane, running_cluster, running_kubelet, without_custom_settings
 from .host import Write, read_manifests
+from .pod_subnet import read_subnets
 
 CLUSTER, KUBELET = ("kubeadm-config", "ClusterConfiguration"), ("kubelet-config", "kubelet")
 # Runs kubeadm's dry run on these documents, and returns the manifests by component.
@@ -174,6 +175,7 @@ def reconcile(reconciler: Reconciler) -> dict[str, Any]:
     """The result of reconcile_step."""
     try:
         steps, remaining = reconciler.run(), reconciler.remaining_work()
+        subnets = read_subnets(reconciler.api)
     except KubeadmError as exc:
         raise KubeadmError(
             "The cluster's objects do not match the hosts yet",
@@ -181,4 +183,4 @@ def reconcile(reconciler: Reconciler) -> dict[str, Any]:
             found=". ".join(filter(None, (exc.what, exc.found))),
             next_step=NextStep(exc.next_step or "Fix this problem", ". Then run: ", Playbook("reconcile")),
         ) from exc
-    return {"changed": bool(steps), "steps": steps, "notes": [str(step) for step in remaining]}
+    return {"changed": bool(steps), "steps": steps, "notes": [str(step) for step in remaining], "subnets": subnets}
