@@ -197,8 +197,8 @@ def test_restore_is_recorded_until_the_cluster_matches_the_hosts(plays: Rehearsa
     plays.answers["lb_backend"] |= {"lb1": {"unreachable": True}, "lb2": {"servers": {"cp3": {"admin": "drain"}}}}
     node = {"is_started": True, "cni": "flannel", "networks": {"versions": {"flannel": ""}}}
     plays.answers["reconcile_step"] = {
-        "*": {"node": node, "steps": [], "notes": ["a note"]},
-        "w1": {"node": {"cni": "cilium"}},
+        "*": {"node": node, "steps": [], "notes": ["a note"], "subnets": {"w1": ["10.244.3.0/24"]}},
+        "w1": {"node": {"cni": "cilium"}, "notes": ["its pods restart"]},
         "w2": {"failed": True, "unreachable": True, "msg": "no route to host"},
     }
     assert plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS) == 0, plays.output[-3000:]
@@ -208,7 +208,9 @@ def test_restore_is_recorded_until_the_cluster_matches_the_hosts(plays: Rehearsa
     assert calls["recorded", "cp3"]["playbook_options"]["snapshot"] == SNAPSHOT
     assert [host for state, host in calls if state == "reconciled"] == ["cp1"]
     assert calls["finished", "w1"]["network"] == "flannel"
+    assert (calls["finished", "w1"]["subnets"], calls["finished", "cp1"]["subnets"]) == (["10.244.3.0/24"], [])
     assert "a note" in plays.output
+    assert "its pods restart" in plays.output
     assert [call.arguments["server"] for call in plays.of("lb_backend") if "server" in call.arguments] == ["cp3"]
     assert CA_ROTATION.allows(plays.of("run_lock")[0].arguments["playbook"])
 

@@ -129,7 +129,8 @@ def cluster(tmp_path: Path) -> Cluster:
 def test_a_cluster_that_matches_is_not_changed_whatever_the_inventory_says(cluster: Cluster) -> None:
     before = copy.deepcopy(cluster.api.objects)
     pending = {"api_server_args": {"v": 4}, "kubelet": {"maxPods": 9}, "cert_sans": ["new.example.org"], "audit": {}}
-    assert cluster.reconcile("10.0.0.101:6443", **pending) == {"changed": False, "steps": [], "notes": []}
+    unchanged = {"changed": False, "steps": [], "notes": [], "subnets": {}}
+    assert cluster.reconcile("10.0.0.101:6443", **pending) == unchanged
     assert cluster.api.objects == before
 
 
@@ -311,7 +312,7 @@ def test_a_snapshot_from_before_the_move_to_local_proxies(cluster: Cluster, has_
 
 
 def step(host: FakeHost, *, check_mode: bool = False, **params: Any) -> bool:
-    return bool(reconcile_step.run(host, {"timeout": 0, **params}, check_mode=check_mode)["changed"])
+    return bool(reconcile_step.run(host, {"timeout": 0, "subnets": [], **params}, check_mode=check_mode)["changed"])
 
 
 def live(*providers: str, is_second: bool = False, **fields: Any) -> RestoredNode:
