@@ -67,9 +67,10 @@
       ignore_unreachable: true
       when: __kube_control_plane_etcd_external | length == 0
 
+    # Only the join's next step applies.
     - name: join | Report both errors
       ansible.builtin.fail:
         msg: |-
           {{ ansible_failed_result.msg }}
           --- State of the new etcd member
-          {{ __kube_control_plane_promotion.msg | default('No problem found') }}
+          {{ __kube_control_plane_promotion.msg | default('No problem found') | regex_replace('(?s)\s*Next: .*', '') }}
