@@ -129,10 +129,10 @@ class World:
             self._route(namespace)
             self.controller(namespace)
 
-    def _warn(self, base: str, kind: str, name: str, message: str) -> None:
+    def _warn(self, base: str, kind: str, name: str, message: str, reason: str = "Failed", **more: str) -> None:
         subject = {"kind": kind, "name": name, "namespace": base.rpartition("/")[2]}
-        event = {"metadata": {"name": name}, "involvedObject": subject, "type": "Warning", "message": message}
-        self.api.create(f"{base}/events", event)
+        event = {"involvedObject": subject, "type": "Warning", "reason": reason, "message": message, **more}
+        self.api.create(f"{base}/events", {"metadata": {"name": f"{name}.{reason.lower()}"}, **event})
 
     def _provision(self, base: str) -> None:
         for claim in self.api.list(f"{base}/persistentvolumeclaims"):
@@ -202,6 +202,9 @@ class World:
                 continue
             if "full pool" in self.faults:
                 self._warn(base, "Service", name, "Failed to allocate IP: no available IPs")
+                # The API server itself adds this event to some new Services.
+                later = "2100-01-01T00:00:00Z"
+                self._warn(base, "Service", name, "not allocated", "ClusterIPNotAllocated", lastTimestamp=later)
                 continue
             status = {"loadBalancer": {"ingress": [{"ip": POOL_ADDRESS}]}}
             self.api.patch(f"{base}/services/{name}/status", {"status": status})

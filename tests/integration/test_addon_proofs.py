@@ -223,7 +223,7 @@ def test_all_proofs_pass_together_and_share_one_web_server(world: World) -> None
 def test_a_broken_addon_is_not_proven(world: World, proof: Object, fault: str, status: str, words: str) -> None:
     world.faults = {fault}
     (row,) = prove(world, proof)
-    assert (row.subject, row.status) == ("proven", status)
+    assert (row.subject, row.status) == ("proven", status), row.found
     assert words in row.found
     assert row.next_step
     assert fault != "full pool" or world.now <= 30

@@ -26,6 +26,8 @@ WEB = "web"
 # The label of the pods whose proof brings its own NetworkPolicies.
 OWN_POLICY = "quorum.kubeadm/own-policy"
 PULL_ERRORS = ("ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName")
+# The API server reports this for a new Service if it sees the Service before its IPAddress. It would hide other events.
+FALSE_ALARM = "ClusterIPNotAllocated"
 
 
 def manifest(api_version: str, kind: str, name: str, **content: Any) -> Object:
@@ -161,7 +163,7 @@ class Sandbox:
 
     def warning(self, kind: str, name: str) -> str:
         """The latest warning event of an object. The user cannot look it up, because it goes with the namespace."""
-        selector = f"type=Warning,involvedObject.kind={kind},involvedObject.name={name}"
+        selector = f"type=Warning,reason!={FALSE_ALARM},involvedObject.kind={kind},involvedObject.name={name}"
         events = self.api.list(f"{NAMESPACES}/{self.namespace}/events", {"fieldSelector": selector})
         events.sort(key=lambda event: event.get("lastTimestamp") or event.get("eventTime") or "")
         return str(events[-1].get("message", "")) if events else ""
