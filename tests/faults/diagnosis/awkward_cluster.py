@@ -122,6 +122,9 @@ class AwkwardCluster:
             self._create(node)
 
     def _arrange_pods(self) -> None:
+        # The probe pod of the previous run would leave room for the next one when it goes.
+        if polling.wait(lambda: self.api.list(f"/api/v1/pods?{PROBE_SELECTOR}"), 60):
+            raise LabError("The probe pods of the previous run were not deleted")
         running = replicas(self.api.list("/api/v1/pods", {"fieldSelector": f"spec.nodeName={FULL}"}))
         allocatable = quantity(self.api.get(node_path(FULL))["status"]["allocatable"]["cpu"]) or 0
         free = round(1000 * allocatable) - sum(map(requested_millicores, running))
