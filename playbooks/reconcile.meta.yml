@@ -9,8 +9,9 @@ argument_specs:
     topic: Backup and recovery
     position: 6
     changes: >-
-      kubeadm-config, kubelet-config, the published CAs and the state of their rotation. After the restore of a snapshot
-      from before C(change_endpoint) or C(migrate_cni), also kube-proxy and the pod network.
+      kubeadm-config, kubelet-config, the published CAs, the state of their rotation and flannel's annotations of the
+      Nodes. After the restore of a snapshot from before C(change_endpoint) or C(migrate_cni), also kube-proxy and the pod
+      network. After one from before a node's replacement, that node's pods restart.
     check_mode: Show what would be stored.
     one_stage: one plan, and then one module call that compares each object
     examples: ansible-playbook quorum.kubeadm.reconcile -i cluster

@@ -1,8 +1,9 @@
 ---
 # Runs the last step of every restore again. It stores the settings that a control plane node is running with, so that a machine
 # that joins gets the same ones. It works while machines are down, and restarts no control plane node.
-# Changes: kubeadm-config, kubelet-config, the published CAs and the state of their rotation. After the restore of a snapshot from
-# before change_endpoint or migrate_cni, also kube-proxy and the pod network.
+# Changes: kubeadm-config, kubelet-config, the published CAs, the state of their rotation and flannel's annotations of the Nodes.
+# After the restore of a snapshot from before change_endpoint or migrate_cni, also kube-proxy and the pod network. After one from
+# before a node's replacement, that node's pods restart.
 #   --check       Show what would be stored
 #   -e nodes=cp1  The control plane node whose settings are stored (the first one with the newest version)
 # `make docs` generates this comment from reconcile.meta.yml.

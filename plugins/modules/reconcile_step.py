@@ -21,10 +21,12 @@ options:
       - V(queried) reads the record, the node's pod network and, on a control plane node, that of the cluster.
       - V(reconciled) makes C(kubeadm-config), C(kubelet-config), the published CAs, the state of a CA rotation and the
         API endpoint match this control plane node.
-      - V(finished) moves flannel's pods into O(subnets), and deletes the record and the copy of the snapshot.
+      - V(moved) moves flannel's pods on this node into O(subnets).
+      - V(announced) runs on a control plane node, and makes flannel on all nodes read each Node's subnets again.
+      - V(finished) deletes the record and the copy of the snapshot.
     type: str
     required: true
-    choices: [recorded, queried, reconciled, finished]
+    choices: [recorded, queried, reconciled, moved, announced, finished]
   playbook:
     description: For V(recorded), the playbook that resumes the restore.
     type: str
@@ -44,7 +46,7 @@ options:
     type: str
     default: ""
   subnets:
-    description: For V(finished), the C(podCIDRs) of this host's Node.
+    description: For V(moved), the C(podCIDRs) of this host's Node.
     type: list
     elements: str
     default: []
@@ -72,12 +74,12 @@ node:
   type: dict
 steps:
   description: What was changed.
-  returned: with O(state=reconciled) and O(state=finished)
+  returned: except with O(state=recorded) and O(state=queried)
   type: list
   elements: str
 notes:
   description: What the operator must know, and the commands for what remains to be done.
-  returned: with O(state=reconciled) and O(state=finished)
+  returned: with O(state=reconciled), O(state=moved) and O(state=announced)
   type: list
   elements: str
 subnets:
@@ -96,6 +98,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Ho
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pod_host import StaticPodHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import Endpoint
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.cluster import Reconciler, reconcile
+from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.flannel_routes import announce_subnets
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.host import (
     finish,
     own_api,
@@ -105,8 +108,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.host impo
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.reconcile.pod_subnet import PodSubnet
 
+STATES = ["recorded", "queried", "reconciled", "moved", "announced", "finished"]
 SPEC: dict[str, Any] = {
-    "state": {"type": "str", "required": True, "choices": ["recorded", "queried", "reconciled", "finished"]},
+    "state": {"type": "str", "required": True, "choices": STATES},
     "playbook": {"type": "str"},
     "playbook_options": {"type": "dict", "default": {}},
     "config": {"type": "list", "elements": "dict"},
@@ -124,10 +128,15 @@ def run(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, An
         return {"changed": write_record(host, write, params["playbook"], params["playbook_options"])}
     if state == "queried":
         return {"changed": False, "node": read_node(host, lambda: own_api(host, timeout, dry_run=True))}
-    if state == "finished":
+    if state == "moved":
         steps, notes = PodSubnet(host, params["subnets"], check_mode).restore()
-        steps += finish(host, write, params["network"])
         return {"changed": bool(steps), "steps": steps, "notes": notes}
+    if state == "announced":
+        steps, notes = announce_subnets(own_api(host, timeout, dry_run=check_mode))
+        return {"changed": bool(steps), "steps": steps, "notes": notes}
+    if state == "finished":
+        steps = finish(host, write, params["network"])
+        return {"changed": bool(steps), "steps": steps}
 
     def generate(documents: list[dict[str, Any]]) -> dict[str, str]:
         return StaticPodHost().generate_manifests("kubeadm", documents, timeout)

@@ -104,7 +104,7 @@ CAMPAIGNS = {
     ),
     "restore": Campaign(
         "A restore under load keeps every write of its snapshot, also after kills and onto fresh machines",
-        [Part(restore.rows, restore.MACHINES, {"1-13": 40}, restore.SETUP, restore.CPUS)],
+        [Part(restore.rows, restore.MACHINES, {"1-13": 40, "1,21-22": 15}, restore.SETUP, restore.CPUS)],
     ),
     "secrets": Campaign(
         "No key or token leaks, `reset` lists the keys that remain, and only one run changes a cluster",

@@ -49,15 +49,29 @@
       ansible.builtin.include_tasks: cilium.yml
       when: __reconcile.plan.network == 'cilium'
 
-- name: restore | match_hosts | Match the node's pod network to the cluster, and delete the record
+- name: restore | match_hosts | Move the node's pods into its restored subnet
+  quorum.kubeadm.reconcile_step:
+    state: moved
+    subnets: "{{ hostvars[__reconcile.plan.source].__reconciled.subnets[inventory_hostname] | default([]) }}"
+  register: __reconcile_moved
+  when: __reconcile_node.node.cni | default('') == 'flannel'
+
+# After the moves, because flannel rewrites its Node's annotations when it starts with the restored subnet.
+- name: restore | match_hosts | Make flannel route to the restored subnets
+  quorum.kubeadm.reconcile_step:
+    state: announced
+  register: __reconcile_announced
+  when: inventory_hostname == __reconcile.plan.source
+
+- name: restore | match_hosts | Show the notes about pod subnets
+  ansible.builtin.debug:
+    msg: "{{ __notes | join('\n') }}"
+  when: __notes is truthy
+  vars:
+    __notes: "{{ __reconcile_moved.notes | default([]) + __reconcile_announced.notes | default([]) }}"
+
+- name: restore | match_hosts | Delete the record, and the configuration of another pod network
   quorum.kubeadm.reconcile_step:
     state: finished
     network: "{{ __reconcile.plan.network }}"
-    subnets: "{{ hostvars[__reconcile.plan.source].__reconciled.subnets[inventory_hostname] | default([]) }}"
-  register: __reconcile_finished
   when: __reconcile_node.node is defined
-
-- name: restore | match_hosts | Show the nodes whose pod subnet has changed
-  ansible.builtin.debug:
-    msg: "{{ __reconcile_finished.notes | join('\n') }}"
-  when: __reconcile_finished.notes | default([]) is truthy

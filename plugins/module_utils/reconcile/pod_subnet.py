@@ -16,24 +16,17 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from ..common import polling
-from ..common.next_steps import CONTROLLER, NextStep, Playbook, Shell
+from ..common.next_steps import NextStep, Playbook
 from ..common.unchecked import items, mapping, rows
 from ..host.host import Host
 from ..host.pod_addresses import reservations
 from ..kube.client import KubeApi, node_path
 from ..pod_network.backend_host import BRIDGE, SUBNET_FILE
 from ..pod_network.migration import CILIUM_FILE, FLANNEL_FILE
-from ..pod_network.running import DAEMONS
-from ..pod_network.settings import FLANNEL
 
 FLANNEL_SECONDS = 120
 SUBNET_KEYS = ("FLANNEL_SUBNET", "FLANNEL_IPV6_SUBNET")
 TASKS = ("ctr", "--namespace", "k8s.io", "tasks")
-# A running flannel ignores a change of another Node's subnet unless that Node's annotations change with it.
-UPDATE_ROUTES = NextStep(
-    "The other nodes may still route to its previous subnet. Restart flannel: ",
-    Shell(f"kubectl -n {DAEMONS[FLANNEL][0]} delete pod -l app=flannel --wait=false", CONTROLLER),
-)
 
 
 def read_subnets(api: KubeApi) -> dict[str, list[str]]:
@@ -66,7 +59,7 @@ class PodSubnet:
                 return steps, [self._failure(f"{' '.join(command)} failed: {result.text}")]
             steps.append(" ".join(command))
         note = f"The snapshot gives this node another pod subnet, so its pods restart in {', '.join(self.subnets)}"
-        return steps, [note, str(UPDATE_ROUTES)] if steps else []
+        return steps, [note] if steps else []
 
     def _failure(self, problem: str) -> str:
         found = f"This node's pods may not work in its subnet {', '.join(self.subnets)}: {problem}. Check them: "

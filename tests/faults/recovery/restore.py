@@ -16,10 +16,13 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.background import in_background
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.ledger import read_ledger
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.probe_files import FINAL, LEDGER, load
+from ansible_collections.quorum.kubeadm.plugins.module_utils.pod_network.backend_host import SUBNET_FILE
 from bench.probing import probing
-from lab import nodes, sshkey
+from lab import faults, nodes, sshkey
 from lab.errors import LabError
 from lab.podman import exec_argv
 from lab.releases import release
@@ -64,6 +67,8 @@ with open(sys.argv[1], "r+b") as stream:
 CARRIED = Path.home() / ".ansible" / "quorum-kubeadm"
 # Seconds of writes before and after the snapshot.
 WRITES = 8.0
+# The longest time for which a node's flannel is frozen.
+FROZEN_SECONDS = 300
 # Both methods are measured again, alternating, because the speed of a shared machine varies.
 AGAIN = ("the second time", "the third time")
 API_MANIFEST, ADMISSION_FLAG = "/etc/kubernetes/manifests/kube-apiserver.yaml", "--admission-control-config-file"
@@ -315,6 +320,39 @@ class RestoreCampaign:
             problem = f"cp3 runs without {ADMISSION_FLAG}"
         return problem
 
+    def replaced_worker(self) -> str:
+        """The other worker's flannel is frozen while the subnet changes back, as if it were slow to reconnect."""
+        self.site.on("cp1", "sh", "-c", SAVE)
+        subnet = self.subnet("w1")
+        nodes.recreate(self.site.settings, ["w1"])
+        if problem := self.play("nodes=w1", playbook="playbooks/replace_node.yml").problem():
+            return problem
+        if self.subnet("w1") == subnet:
+            raise LabError(f"w1 has got its previous subnet {subnet} again")
+
+        def thaw_flannel() -> None:
+            try:
+                polling.wait(lambda: self.subnet("w1") != subnet, FROZEN_SECONDS)
+            finally:
+                faults.signal_process(self.site.settings, "w2", "flanneld", "CONT")
+
+        words = self.acknowledgement()
+        faults.signal_process(self.site.settings, "w2", "flanneld", "STOP")
+        thawed = in_background(thaw_flannel)
+        problem = self.play(f"snapshot={SNAPSHOT}", words).problem()
+        thawed.result()
+        return problem or problem_of(self.play(playbook="playbooks/verify.yml"))
+
+    def subnet(self, node: str) -> str:
+        """The one that flannel uses."""
+        return self.site.on(node, "grep", "^FLANNEL_SUBNET=", SUBNET_FILE).partition("=")[2].strip()
+
+    def reconciled(self) -> str:
+        """The first run may find the annotations of a flannel that has restarted since the restore."""
+        runs = [self.play(playbook="playbooks/reconcile.yml") for _run in range(2)]
+        changed = runs[-1].changed()
+        return outcome([*(run.problem() for run in runs), f"the second run changed {changed}" if changed else ""])
+
     def running(self) -> dict[str, list[str]]:
         """The workload's processes on the workers, with their start times.
 
@@ -344,4 +382,9 @@ class RestoreCampaign:
 
 
 def rows(site: Site, only: Collection[int]) -> Iterator[NumberedStep]:
-    return numbered_steps.run(site, {1: RestoreCampaign(site).steps()}, only)
+    campaign = RestoreCampaign(site)
+    replaced = [
+        ("a snapshot from before a worker's replacement: all nodes reach its pods", campaign.replaced_worker),
+        ("a repeated `reconcile` changes nothing", campaign.reconciled),
+    ]
+    return numbered_steps.run(site, {1: campaign.steps(), 21: replaced}, only)

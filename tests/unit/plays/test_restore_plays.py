@@ -197,18 +197,21 @@ def test_restore_is_recorded_until_the_cluster_matches_the_hosts(plays: Rehearsa
     plays.answers["lb_backend"] |= {"lb1": {"unreachable": True}, "lb2": {"servers": {"cp3": {"admin": "drain"}}}}
     node = {"is_started": True, "cni": "flannel", "networks": {"versions": {"flannel": ""}}}
     plays.answers["reconcile_step"] = {
-        "*": {"node": node, "steps": [], "notes": ["a note"], "subnets": {"w1": ["10.244.3.0/24"]}},
-        "w1": {"node": {"cni": "cilium"}, "notes": ["its pods restart"]},
+        "*": {"node": node, "steps": [], "notes": ["a note"], "subnets": {"cp2": ["10.244.3.0/24"]}},
+        "cp2": {"node": node, "notes": ["its pods restart"]},
+        "w1": {"node": {"cni": "cilium"}},
         "w2": {"failed": True, "unreachable": True, "msg": "no route to host"},
     }
     assert plays.play("restore_etcd", "-e", f"snapshot={SNAPSHOT}", "-e", WORDS) == 0, plays.output[-3000:]
     states = [call.arguments["state"] for call in plays.calls if call.module in ("reconcile_step", "static_pods_hold")]
-    assert list(dict.fromkeys(states)) == ["recorded", "stopped", "started", "queried", "reconciled", "finished"]
+    assert list(dict.fromkeys(states)) == [
+        "recorded", "stopped", "started", "queried", "reconciled", "moved", "announced", "finished",
+    ]  # fmt: skip
     calls = {(call.arguments["state"], call.host): call.arguments for call in plays.of("reconcile_step")}
     assert calls["recorded", "cp3"]["playbook_options"]["snapshot"] == SNAPSHOT
-    assert [host for state, host in calls if state == "reconciled"] == ["cp1"]
+    assert [host for state, host in calls if state in ("reconciled", "announced")] == ["cp1", "cp1"]
     assert calls["finished", "w1"]["network"] == "flannel"
-    assert (calls["finished", "w1"]["subnets"], calls["finished", "cp1"]["subnets"]) == (["10.244.3.0/24"], [])
+    assert (calls["moved", "cp2"]["subnets"], calls["moved", "cp1"]["subnets"]) == (["10.244.3.0/24"], [])
     assert "a note" in plays.output
     assert "its pods restart" in plays.output
     assert [call.arguments["server"] for call in plays.of("lb_backend") if "server" in call.arguments] == ["cp3"]

@@ -62,8 +62,7 @@ def host(tmp_path: Path) -> FakeHost:
 def test_the_bridge_and_the_sandboxes_of_the_previous_subnet_are_replaced(host):
     predicted = restore(host, check_mode=True)
     assert not changes(host)
-    steps, (note, next_step) = restore(host)
-    assert "kubectl -n kube-flannel delete pod -l app=flannel" in next_step
+    steps, (note,) = restore(host)
     assert steps == changes(host) == predicted[0] == [DELETE, f"{KILL} a", f"{KILL} b"]
     assert "restart in 10.244.3.0/24" in note
 
