@@ -168,8 +168,11 @@ def _explained(row: Result, causes: Sequence[Deviation], *, repeats: bool) -> di
 
 
 def _unknown_step(row: Result, symptom: Symptom, *, repeats: bool) -> NextStep:
-    step = NextStep(f"{UNKNOWN}. ", read_step(row))
-    if (repeats or symptom.is_everywhere) and _RESTART.search(row["next_step"]):
+    own = read_step(row)
+    step = NextStep(f"{UNKNOWN}. ", own)
+    # A restart can help if it follows a correction.
+    is_correction = bool(own.actions) and isinstance(own.actions[0], Manual)
+    if (repeats or symptom.is_everywhere) and _RESTART.search(row["next_step"]) and not is_correction:
         reason = "it has already restarted with the same error" if repeats else "it fails on every node"
         step = NextStep(
             f"{UNKNOWN}, and a restart will not help, because {reason}. ",

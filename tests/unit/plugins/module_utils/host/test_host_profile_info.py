@@ -17,6 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import Refus
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall import iptables
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.rules import Chain
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.files import copy_files, restore_files
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.known_errors import LogSource, repair_for
 from ansible_collections.quorum.kubeadm.plugins.plugin_utils.verify.comparison_scope import comparison_scope
 from tests.unit.compared_cluster import NUMBERS, RUNTIME_CONFIG, Cluster, failure
 from tests.unit.doubles.processes import write
@@ -272,6 +273,15 @@ def test_a_failure_on_every_node_is_one_row_without_a_restart(cluster: Cluster) 
     first, *others = cluster.explain(*(failure("kube-proxy", name) for name in NUMBERS))
     assert "a restart will not help, because it fails on every node" in first["next_step"]
     assert all("blocked_by" in row for row in others)
+
+
+def test_a_restart_that_follows_a_correction_is_still_recommended(cluster: Cluster) -> None:
+    del cluster.nodes["w2"]
+    error = "unknown service runtime.v1.RuntimeService"
+    steps = {name: repair_for([error], LogSource("kubelet", name)) for name in NUMBERS}
+    rows = [replace(failure("services", name, "kubelet is activating", error), next_step=steps[name]) for name in steps]
+    first = cluster.explain(*rows)[0]
+    assert first["next_step"].endswith(steps[first["subject"]])
 
 
 def test_a_comparison_reads_a_few_hosts_of_a_thousand_and_none_without_need() -> None:
