@@ -17,6 +17,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_fiel
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import agnhost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import KubeApi, node_path, open_api
+from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.drain_plan import PROBE_LABEL
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import replicas
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_manifests import NAMESPACES, PROBE_SELECTOR
 from lab.errors import LabError
@@ -54,6 +55,12 @@ def in_namespace(obj: Object, namespace: str) -> Object:
 def requested_millicores(pod: Any) -> int:
     requests = [container["resources"].get("requests", {}) for container in pod["spec"]["containers"]]
     return round(1000 * sum(quantity(request.get("cpu")) or 0 for request in requests))
+
+
+def await_no_probes(site: Site) -> None:
+    """The probe pods of the previous run would leave their room and their addresses to the next ones."""
+    if left := polling.wait(lambda: site.kubectl("get", "pods", "-A", "-l", PROBE_LABEL, "-o", "name").split(), 60):
+        raise LabError(f"The probe pods of the previous run were not deleted: {left}")
 
 
 class AwkwardCluster:
@@ -122,9 +129,7 @@ class AwkwardCluster:
             self._create(node)
 
     def _arrange_pods(self) -> None:
-        # The probe pod of the previous run would leave room for the next one when it goes.
-        if polling.wait(lambda: self.api.list(f"/api/v1/pods?{PROBE_SELECTOR}"), 60):
-            raise LabError("The probe pods of the previous run were not deleted")
+        await_no_probes(self.site)
         running = replicas(self.api.list("/api/v1/pods", {"fieldSelector": f"spec.nodeName={FULL}"}))
         allocatable = quantity(self.api.get(node_path(FULL))["status"]["allocatable"]["cpu"]) or 0
         free = round(1000 * allocatable) - sum(map(requested_millicores, running))

@@ -24,6 +24,7 @@ from lab import faults as lab_faults
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
 from tests.faults.diagnosis import awkward, diagnosis_outage
+from tests.faults.diagnosis.awkward_cluster import await_no_probes
 from tests.faults.diagnosis.diagnosis_faults import CASES, Fault, Script
 from tests.faults.operations import operations
 from tests.faults.support import cases, numbered_steps
@@ -136,6 +137,7 @@ def report_of(site: Site, faults: Sequence[Fault]) -> list[Row]:
 
 def try_faults(site: Site, faults: Sequence[Fault], check: Callable[[Sequence[Row]], str] = lambda _rows: "") -> str:
     undone: set[Fault] = set()
+    await_no_probes(site)
     for fault in faults:
         run_scripts(site, fault.inject)
     try:

@@ -163,6 +163,11 @@ LEAK_ADDRESSES = (
     ". /run/flannel/subnet.env; cd /var/lib/cni/networks/cbr0; for i in $(seq 2 254); do f=${FLANNEL_SUBNET%.*}.$i; "
     "[ -e $f ] || { printf '%064x\\r\\neth0' $i >$f; touch -d yesterday $f; }; done"
 )
+# The kubelet does not start if the threshold and the reservations together exceed the memory.
+MEMORY_THRESHOLD = {
+    "evictionHard": {"memory.available": "99%"},
+    **{key: {"memory": "0"} for key in ("kubeReserved", "systemReserved")},
+}
 ROTATED_LOG = "/var/log/pods/shop_web_1/web/0.log.20260101-000000"
 RUNTIME_CONFIG = "/etc/containerd/config.toml"
 DISABLE_CRI = (
@@ -286,7 +291,7 @@ FAULTS = (
     ),
     kubelet_setting(
         "memory pressure",
-        *({"evictionHard": {"memory.available": "99%"}}, ("node conditions", "Memory"), "largest processes"),
+        *(MEMORY_THRESHOLD, ("node conditions", "Memory"), "largest processes"),
     ),
     Fault(
         "containerd's CRI plugin is disabled",
