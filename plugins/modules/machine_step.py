@@ -21,7 +21,7 @@ options:
         V(abort) records that a failed run has returned the machine to service.
       - V(check_peers) fails unless one of O(peers) could serve the VIP. V(release_vip) also stops keepalived and waits
         until O(vip_url) accepts connections again. V(start_keepalived) undoes that. With O(vip_url), it does so only
-        if the VIP accepts no connection.
+        if the VIP accepts no connection. V(await_vip) gives keepalived time to claim the VIP, and does not fail.
       - V(upgrade_packages) upgrades the OS packages, except those of Kubernetes and the container runtime.
       - V(reboot) and V(power_off) return just before the machine goes down. V(reboot) does nothing if the record shows
         that it has happened.
@@ -31,8 +31,8 @@ options:
     type: str
     required: true
     choices:
-      [record, abort, forget, check_peers, release_vip, start_keepalived, upgrade_packages, reboot, power_off, repair,
-       restore_files, copy_files]
+      [record, abort, forget, check_peers, release_vip, start_keepalived, await_vip, upgrade_packages, reboot,
+       power_off, repair, restore_files, copy_files]
   stage:
     description: The stage to record.
     type: str
@@ -115,6 +115,7 @@ from urllib.parse import urlsplit
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.light_repair import LightRepair
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import KubeadmError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
@@ -130,6 +131,8 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.actions impo
 from ansible_collections.quorum.kubeadm.plugins.module_utils.repair.files import copy_files, restore_files
 
 CONNECT_SECONDS = 0.5
+# keepalived needs several good checks of HAProxy, and then waits for the advertisements of another master.
+CLAIM_SECONDS = 20.0
 
 
 def accepts_connections(url: str) -> bool:
@@ -186,6 +189,11 @@ def start_keepalived(host: Host, params: dict[str, Any], *, check_mode: bool) ->
     return {"changed": was_stopped and is_needed, "left_stopped": was_stopped and not is_needed}
 
 
+def await_vip(_host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
+    polling.wait(lambda: not accepts_connections(params["vip_url"]), 0 if check_mode else CLAIM_SECONDS)
+    return {"changed": False}
+
+
 def upgrade(host: Host, _params: dict[str, Any], *, check_mode: bool) -> dict[str, Any]:
     try:
         packages = upgrade_packages(host, check_mode=check_mode)
@@ -231,6 +239,7 @@ STEPS = {
     "check_peers": check_peers,
     "release_vip": release_vip,
     "start_keepalived": start_keepalived,
+    "await_vip": await_vip,
     "upgrade_packages": upgrade,
     "reboot": reboot,
     "power_off": power_off,
@@ -264,7 +273,7 @@ def run(host: Host, params: dict[str, Any], *, check_mode: bool) -> dict[str, An
 
 
 def main() -> None:
-    required = [("step", "record", ["stage"]), ("step", "release_vip", ["vip_url"])]
+    required = [("step", "record", ["stage"]), *(("step", step, ["vip_url"]) for step in ("release_vip", "await_vip"))]
     module = AnsibleModule(argument_spec=SPEC, required_if=required, supports_check_mode=True)
     try:
         module.exit_json(**run(Host(), module.params, check_mode=module.check_mode))

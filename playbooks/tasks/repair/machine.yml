@@ -17,3 +17,10 @@
 - name: repair | machine | Restore the named files
   ansible.builtin.include_tasks: files.yml
   when: __inputs.files is defined
+
+# The closing verify looks only once for the machine that has the VIP.
+- name: repair | machine | Wait until a load balancer has the VIP
+  quorum.kubeadm.machine_step:
+    step: await_vip
+    vip_url: "{{ __cluster.vip_url }}"
+  when: __cluster.vip_url is truthy and inventory_hostname in groups['kube_lb'] | default([])

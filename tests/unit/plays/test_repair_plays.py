@@ -24,6 +24,14 @@ def test_a_hung_runtime_is_restarted_without_a_drain_and_its_node_is_awaited(tmp
     assert not plays.of("cluster_verify")[0].arguments["probe_pods"]
 
 
+def test_the_repair_of_a_load_balancer_waits_for_the_vip_before_it_is_verified(tmp_path: Path) -> None:
+    plays = powered(tmp_path)
+    plays.answers["node_info"]["lb1"]["node"]["units"]["haproxy"] = {"active": "inactive"}
+    plays.play("repair_node", "-e", "nodes=lb1")
+    calls = [call for call in plays.calls if call.module in ("machine_step", "cluster_verify")]
+    assert [call.arguments.get("step", "verify") for call in calls] == ["repair", "await_vip", "verify"], plays.output
+
+
 def test_a_named_file_is_restored_instead(tmp_path: Path) -> None:
     plays, path = powered(tmp_path), "/etc/containerd/config.toml"
     assert plays.play("repair_node", "-e", "nodes=w1", "-e", f"repair_files={path}") == 0, plays.output
