@@ -93,6 +93,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polling
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import OR, NextStep, Playbook
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import ApiError, KubeadmError, RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube import node_labels
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.client import ARGUMENTS, KubeApi, node_path, open_api
@@ -136,7 +137,12 @@ def ensure(api: KubeApi, params: dict[str, Any]) -> dict[str, Any]:
             "These nodes do not exist in the cluster. No node was changed",
             where=api.endpoint,
             found=", ".join(missing),
-            next_step="Join them, correct their names, or set `missing` to ignore",
+            next_step=NextStep(
+                "Join them, correct their names, or set `missing` to ignore",
+                OR,
+                ". If a Node was deleted by mistake, get the repair from ",
+                Playbook("verify"),
+            ),
         )
     before, after = {}, {}
     for name in sorted(nodes):

@@ -8,14 +8,20 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
+from ..cluster.facts import parse_kubernetes
+from ..common.next_steps import CONTROLLER, NextStep, Playbook, Shell, step_entries
+from ..common.node_result import kubernetes_of
 from ..common.report_rows import Row, names
+from ..kube.pod_templates import field_at
+from ..kube.workloads import CONTROL_PLANE_LABEL, LABEL
 from .agreement import check_agreement
-from .checks import HostResults
+from .checks import SITE, HostResults
 from .daemons import check_daemons, check_etcd_speed, check_static_pods
 from .damaged_files import check_files, check_software
 from .host_health import HostHealth, parse_health, read_log
 from .machines import CHECKS as MACHINE_CHECKS
 from .machines import check_clocks, check_mtus
+from .nodes import NOT_IN_CLUSTER
 from .static_pods import check_manifests
 
 # The kubelet knows more about these failures than the API does.
@@ -55,3 +61,31 @@ def with_kubelet_log(row: Mapping[str, Any], results: HostResults) -> dict[str, 
     needs_log = row["status"] == "fail" and row["check"] in KUBELET_CHECKS and not row["found"].startswith("runs ")
     log = read_log(results.results.get(row["subject"]), "kubelet") if needs_log else ()
     return {**row, "evidence": row.get("evidence") or list(log)} if log else dict(row)
+
+
+def with_registration_step(row: Mapping[str, Any], results: HostResults) -> dict[str, Any]:
+    """site does not join a machine whose Node was deleted, and its kubelet registers only when it starts."""
+    if (row["check"], row["found"]) != ("nodes", NOT_IN_CLUSTER):
+        return dict(row)
+    name = row["subject"]
+    node = results.results.get(name) or {}
+    facts = parse_kubernetes(kubernetes_of(node))
+    # A removal stops the kubelet before it deletes the Node.
+    if not facts.has_kubelet_conf or facts.marker or field_at(node, "units", "kubelet", "active") != "active":
+        return dict(row)
+    marks = NextStep(
+        ". Restore kubeadm's labels and taint: ",
+        Shell(f"kubectl label node {name} {CONTROL_PLANE_LABEL}= {LABEL}=", CONTROLLER),
+        " and ",
+        Shell(f"kubectl taint node {name} {CONTROL_PLANE_LABEL}:NoSchedule", CONTROLLER),
+    )
+    step = NextStep(
+        f"Its Node was deleted. On {name}, register it again: ",
+        Shell("systemctl restart kubelet", name),
+        marks if facts.runs_api else "",
+        ". It may get another pod subnet, so run ",
+        Playbook("reboot", nodes=name),
+        ". Then restore the inventory's labels and taints: ",
+        SITE,
+    )
+    return {**row, **step_entries(step)}

@@ -15,6 +15,8 @@ from ..kube.workloads import LABEL
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS, SITE, ExpectedCluster, has_failed
 from .repairs import restart_unit
 
+NOT_IN_CLUSTER = "not in the cluster"
+
 
 def check_nodes(nodes: Sequence[Node], expected_cluster: ExpectedCluster) -> list[Row]:
     """The nodes must be those of the inventory, Ready, and have the expected version."""
@@ -71,7 +73,7 @@ def _not_ready_step(node: Node) -> NextStep:
 def _check_node(name: str, node: Node | None, expected: str) -> list[Row]:
     if node is None:
         step = NextStep("Run ", SITE)
-        return [Row("nodes", name, "fail", "not in the cluster", step, SHORT_PATIENCE_SECONDS)]
+        return [Row("nodes", name, "fail", NOT_IN_CLUSTER, step, SHORT_PATIENCE_SECONDS)]
     rows = []
     if not node.ready:
         step = NextStep(_not_ready_step(node), OR, ". If it cannot be repaired: ", Playbook("replace_node", nodes=name))
@@ -110,7 +112,7 @@ def _check_other_workers(by_name: Mapping[str, Node], expected_cluster: Expected
     """Only warn about workers that this run did not change. In a large cluster some node is always down."""
     known = [(name, by_name.get(name)) for name in expected_cluster.others]
     kinds = (
-        ("not in the cluster", [name for name, node in known if node is None]),
+        (NOT_IN_CLUSTER, [name for name, node in known if node is None]),
         ("not Ready", [name for name, node in known if node and not node.ready]),
         (
             "on another version",

@@ -73,7 +73,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks impor
     has_failed,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.etcd_start import check_etcd_start
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.hosts import diagnose_hosts, with_kubelet_log
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.hosts import (
+    diagnose_hosts,
+    with_kubelet_log,
+    with_registration_step,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.leftovers import check_backends, fail_removed
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.local_proxies import (
     check_local_proxies,
@@ -206,6 +210,7 @@ def check_cluster(args: Mapping[str, Any], hosts: HostResults) -> tuple[list[dic
     listed = [row.result() for row in (*rows, *_missed_changes([*check_local_proxies(hosts), *filters], depth))]
     returned = [row for result in (cluster, addons) for row in result.get("rows") or []]
     returned = without_private_endpoints(returned, [hosts.results.get(name) for name in args["control_planes"]])
+    returned = [with_registration_step(row, hosts) for row in returned]
     listed += [with_kubelet_log({**row, **{key: str(row[key]) for key in COLUMNS}}, hosts) for row in returned]
     expected = dict.fromkeys((*hosts.nodes, *hosts.balancers, *hosts.etcd))
     unchecked = [name for name in expected if name not in hosts.results and name not in due]

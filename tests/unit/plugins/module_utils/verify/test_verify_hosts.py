@@ -13,6 +13,7 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.kubelet_settings import merge
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.log_lines import last_errors
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import Playbook, read_step
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import health_probes
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import (
@@ -20,7 +21,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks impor
     check_services,
     service_row,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.hosts import diagnose_hosts, with_kubelet_log
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.hosts import (
+    diagnose_hosts,
+    with_kubelet_log,
+    with_registration_step,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.known_errors import LogSource
 from tests.unit.doubles.processes import API_UID, run_container, run_namesakes, run_process, run_unit
 
@@ -207,6 +212,31 @@ def test_a_node_that_is_not_ready_gets_its_kubelets_errors() -> None:
     row = {"check": "nodes", "subject": "w1", "status": "fail", "found": "not Ready"}
     assert with_kubelet_log(row, hosts)["evidence"] == ["no route"]
     assert "evidence" not in with_kubelet_log({**row, "status": "ok"}, hosts)
+
+
+JOINED = {"kubelet_conf": {"server": "https://192.0.2.10:6443"}}
+
+
+@pytest.mark.parametrize(
+    ("kubernetes", "kubelet", "actions"),
+    [
+        (JOINED, "active", ["systemctl", "reboot", "site"]),
+        (
+            {**JOINED, "manifests": {"kube-apiserver": {}}},
+            "active",
+            ["systemctl", "kubectl", "kubectl", "reboot", "site"],
+        ),
+        (JOINED, "inactive", []),
+        ({**JOINED, "marker": {"action": "join"}}, "active", []),
+        ({}, "active", []),
+    ],
+)
+def test_only_a_working_kubelet_without_a_node_is_registered_again(kubernetes, kubelet, actions) -> None:
+    hosts = HostResults({"n1": {"kubernetes": kubernetes, "units": {"kubelet": {"active": kubelet}}}})
+    row = {"check": "nodes", "subject": "n1", "status": "fail", "found": "not in the cluster", "next_step": "Join it"}
+    step = read_step(with_registration_step(row, hosts))
+    assert [one.name if isinstance(one, Playbook) else one.command.split()[0] for one in step.actions] == actions
+    assert with_registration_step({**row, "found": "not Ready"}, hosts)["next_step"] == "Join it"
 
 
 @pytest.mark.parametrize(
