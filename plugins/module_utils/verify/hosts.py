@@ -80,7 +80,7 @@ def with_registration_step(row: Mapping[str, Any], results: HostResults) -> dict
         Shell(f"kubectl taint node {name} {CONTROL_PLANE_LABEL}:NoSchedule", CONTROLLER),
     )
     step = NextStep(
-        f"Its Node was deleted. On {name}, register it again: ",
+        f"The machine has joined, so its Node was probably deleted. On {name}, register it again: ",
         Shell("systemctl restart kubelet", name),
         marks if facts.runs_api else "",
         ". It may get another pod subnet, so run ",
