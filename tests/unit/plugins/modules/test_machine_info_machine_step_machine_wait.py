@@ -305,7 +305,7 @@ def test_keepalived_starts_again_if_no_peer_takes_over(tmp_path: Path) -> None:
     assert (step(host, "start_keepalived"), step(host, "start_keepalived")) == (True, False)
 
 
-def test_the_wait_for_the_vip_ends_when_it_accepts_a_connection_and_never_fails(tmp_path: Path, monkeypatch) -> None:
+def test_the_wait_for_the_vip_ends_when_it_accepts_a_connection_and_never_fails(tmp_path, monkeypatch):
     host, answers = machine(tmp_path), [False, True, False]
     monkeypatch.setattr(machine_step, "accepts_connections", lambda _url: answers.pop(0))
     assert not step(host, "await_vip", vip_url="https://192.0.2.100:6443")

@@ -29,7 +29,7 @@ def cluster(*nodes):
     return FakeApi().add(node_path(), *nodes)
 
 
-def annotations(api, name="w1"):
+def stored(api, name="w1"):
     return api.objects[node_path(name)]["metadata"]["annotations"]
 
 
@@ -37,11 +37,11 @@ def test_the_data_of_both_families_changes_once_and_keeps_what_flannel_reads():
     api = cluster(node("w1", {IPV4: VXLAN, IPV6: VXLAN, "other": "{}"}), node("w2", {IPV4: '{"PublicKey":"a+b="}'}))
     assert announce_subnets(api) == (["announce the pod subnets of 2 nodes to flannel"], [])
     for family in ANNOTATIONS:
-        text = annotations(api)[family]
+        text = stored(api)[family]
         assert json.loads(text) == {"PodCIDRs": SUBNETS, **json.loads(VXLAN)}
         assert text.strip('"}').split(':"')[1:] == [MAC]
-    assert annotations(api)["other"] == "{}"
-    assert json.loads(annotations(api, "w2")[IPV4])["PublicKey"] == "a+b="
+    assert stored(api)["other"] == "{}"
+    assert json.loads(stored(api, "w2")[IPV4])["PublicKey"] == "a+b="
     assert announce_subnets(api.read_only()) == ([], [])
 
 
@@ -50,13 +50,13 @@ def test_a_later_restore_announces_its_own_subnet():
     announce_subnets(api)
     api.objects[node_path("w1")]["spec"]["podCIDRs"] = ["10.244.4.0/24"]
     announce_subnets(api)
-    assert annotations(api)[IPV4] == f'{{"PodCIDRs":["10.244.4.0/24"],{VXLAN[1:]}'
+    assert stored(api)[IPV4] == f'{{"PodCIDRs":["10.244.4.0/24"],{VXLAN[1:]}'
 
 
 def test_a_backend_without_data_gets_some():
     api = cluster(node("w1", {IPV4: "null"}))
     announce_subnets(api)
-    assert json.loads(annotations(api)[IPV4]) == {"PodCIDRs": SUBNETS}
+    assert json.loads(stored(api)[IPV4]) == {"PodCIDRs": SUBNETS}
 
 
 def test_nodes_without_flannel_or_a_subnet_and_data_that_is_no_object_are_not_changed():
@@ -69,7 +69,7 @@ def test_the_data_of_a_flannel_that_has_just_started_is_kept():
     api.on(f"GET {node_path()}", [node("w1", {IPV4: '{"PublicKey":"old"}'})])
     api.on("PATCH *", lambda request: None if request.body["metadata"]["resourceVersion"] == "2" else reply(409))
     assert announce_subnets(api)[1] == []
-    assert json.loads(annotations(api)[IPV4]) == {"PodCIDRs": SUBNETS, "PublicKey": "new"}
+    assert json.loads(stored(api)[IPV4]) == {"PodCIDRs": SUBNETS, "PublicKey": "new"}
 
 
 def test_a_broken_webhook_is_a_note_and_costs_one_request():

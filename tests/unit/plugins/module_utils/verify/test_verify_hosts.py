@@ -231,7 +231,7 @@ JOINED = {"kubelet_conf": {"server": "https://192.0.2.10:6443"}}
         ({}, "active", []),
     ],
 )
-def test_only_a_working_kubelet_without_a_node_is_registered_again(kubernetes, kubelet, actions) -> None:
+def test_only_a_working_kubelet_without_a_node_is_registered_again(kubernetes, kubelet, actions):
     hosts = HostResults({"n1": {"kubernetes": kubernetes, "units": {"kubelet": {"active": kubelet}}}})
     row = {"check": "nodes", "subject": "n1", "status": "fail", "found": "not in the cluster", "next_step": "Join it"}
     step = read_step(with_registration_step(row, hosts))
