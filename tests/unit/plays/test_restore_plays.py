@@ -249,5 +249,5 @@ def test_quorum_recovery_is_recorded_on_the_survivor_and_ends_like_a_restore(pla
     assert "v1.36.3" in [document.get("kubernetesVersion") for document in reconciled.arguments["config"]]
     assert [call.host for call in plays.of("lb_backend") if call.arguments["state"] == "ready"] == ["lb2"]
     states = [call.arguments["state"] for call in plays.of("reconcile_step", "cp1")]
-    assert states == ["recorded", "queried", "reconciled", "finished"]
+    assert states == ["recorded", "queried", "reconciled", "announced", "finished"]
     assert [call.arguments["state"] for call in plays.of("reconcile_step", "cp2")] == ["finished"]
