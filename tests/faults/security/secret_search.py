@@ -101,11 +101,17 @@ class SecretSearchCampaign:
         return "; ".join(wrong)
 
     def controller(self, known: list[str]) -> list[str]:
-        """Search the controller: Ansible's log and fact cache, temporary files, files left by a killed run."""
+        """Search the controller: the inventory, Ansible's log and fact cache, temporary files, leftovers of a kill.
+
+        The only place for a key is the admin kubeconfig, readable by its owner alone.
+        """
         where = [path for path in (Path.home() / ".ansible", Path("/tmp"), Path("/var/tmp")) if path.exists()]
-        argv = ["grep", "-rlaF", "-D", "skip", "-f", "-", *map(str, [*where, self.kept])]
+        argv = ["grep", "-rlaF", "-D", "skip", "-f", "-", *map(str, [*where, self.kept, self.site.inventory])]
         told = subprocess.run(argv, input="\n".join(known), capture_output=True, text=True, check=False).stdout
-        return sorted(set(told.splitlines()))
+        found = {Path(line) for line in told.splitlines()}
+        return sorted(
+            str(path) for path in found if path != self.site.cluster.kubeconfig or path.stat().st_mode & 0o077
+        )
 
     def loud(self, act: Callable[[], Run | KilledRun]) -> Run | KilledRun:
         """Run with maximum verbosity, searching the command lines of all processes meanwhile."""
