@@ -26,6 +26,11 @@ def is_denial(message: str) -> bool:
     return bool(_DENIAL.search(message)) or is_over_limits(message)
 
 
+def lacks_service_account(message: str) -> bool:
+    """Whether a pod was rejected because its ServiceAccount does not exist."""
+    return "error looking up service account" in message and message.endswith("not found")
+
+
 def is_over_limits(message: str) -> bool:
     """Whether a ResourceQuota or a LimitRange denied the request."""
     return bool(_LIMITS.search(message))

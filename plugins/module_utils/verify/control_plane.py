@@ -33,6 +33,10 @@ MANY_RESTARTS, RECENT = 3, timedelta(hours=1)
 SLOW_DELETION = timedelta(minutes=10)
 
 
+def component_log(component: str) -> Shell:
+    return Shell(f"kubectl -n kube-system logs -l component={component} --prefix", CONTROLLER)
+
+
 def check_leader(component: str, lease: Object | None, pods: Sequence[Object], now: datetime) -> Iterator[Row]:
     """pods: the mirror pods of the control planes."""
     check, effect = LEADERS[component]
@@ -48,9 +52,8 @@ def check_leader(component: str, lease: Object | None, pods: Sequence[Object], n
     if age <= (lease["spec"].get("leaseDurationSeconds") or 0) + ELECTION_SECONDS:
         yield Row(check, component, "ok", f"{holder} leads" if holder else "an election is in progress")
         return
-    log = Shell(f"kubectl -n kube-system logs -l component={component} --prefix", CONTROLLER)
-    found = f"has had no leader for {age:.0f} s, so {effect}"
-    yield Row(check, component, "fail", found, NextStep("Find out why it is not elected: ", log), PATIENCE_SECONDS)
+    step = NextStep("Find out why it is not elected: ", component_log(component))
+    yield Row(check, component, "fail", f"has had no leader for {age:.0f} s, so {effect}", step, PATIENCE_SECONDS)
 
 
 def check_restarts(pods: Sequence[Object], now: datetime) -> Iterator[Row]:

@@ -8,8 +8,9 @@ from __future__ import annotations
 from ..common.next_steps import CONTROLLER, OR, Manual, NextStep, SetVariable, Shell
 from ..common.report_rows import Row
 from ..errors import KubeadmError
-from ..kube.admission import is_denial
-from .checks import SHORT_PATIENCE_SECONDS
+from ..kube.admission import is_denial, lacks_service_account
+from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS
+from .control_plane import component_log
 
 CHECK = "probe pods"
 EXEMPT = NextStep(
@@ -18,6 +19,9 @@ EXEMPT = NextStep(
     ", or ",
     SetVariable("verify_probe_pods", value=False).saying("set verify_probe_pods: false"),
 )
+# After the restart of its API server, the controller manager needs a new leader or new watches before it continues.
+NO_ACCOUNT = "kube-controller-manager has not created the namespace's default ServiceAccount"
+CONTROLLER_LOG = NextStep("Read its log: ", component_log("kube-controller-manager"))
 
 
 def untested_row(subject: str, reason: str, step: str) -> Row:
@@ -28,6 +32,8 @@ def error_row(namespace: str, error: KubeadmError) -> Row:
     """Treat an admission denial as a warning. It is not a cluster fault and should not fail a completed run."""
     if is_denial(error.found):
         return untested_row(namespace, error.found, EXEMPT)
+    if lacks_service_account(error.found):
+        return Row(CHECK, namespace, "fail", NO_ACCOUNT, CONTROLLER_LOG, PATIENCE_SECONDS)
     found = error.found or error.what
     return Row(CHECK, namespace, "fail", found, rejection_step(found), SHORT_PATIENCE_SECONDS)
 

@@ -12,13 +12,14 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from ..common.log_lines import shortened
-from ..common.next_steps import CONTROLLER, NextStep, Shell
+from ..common.next_steps import NextStep
 from ..common.report_rows import Row
 from ..errors import ApiError, UnreachableError
 from ..kube.admission import is_denial
 from ..kube.client import KubeApi
 from ..kube.node import condition
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS
+from .control_plane import component_log
 from .probe_errors import rejection_step
 from .probe_limits import fitted, read_limits
 from .probe_manifests import NAMESPACES, WORKLOAD, WORKLOAD_SELECTOR, ProbeSpec, deployment_object
@@ -50,9 +51,7 @@ def check_workload(deployment: Object, pods: Sequence[Object]) -> Row:
         return _rejected(failure)
     component = "kube-scheduler" if pods else "kube-controller-manager"
     found = f"{component} has not processed {'its pod' if pods else 'it'}"
-    step = NextStep(
-        "Read its log: ", Shell(f"kubectl -n kube-system logs -l component={component} --prefix", CONTROLLER)
-    )
+    step = NextStep("Read its log: ", component_log(component))
     return Row(WORKLOAD, "Deployment", "fail", found, step, PATIENCE_SECONDS)
 
 

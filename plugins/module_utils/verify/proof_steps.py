@@ -12,9 +12,10 @@ from typing import Optional
 from ..common import polling
 from ..common.report_rows import Row
 from ..errors import ApiError, InputError, UnreachableError
-from ..kube.admission import is_denial
+from ..kube.admission import is_denial, lacks_service_account
 from .checks import PATIENCE_SECONDS, SHORT_PATIENCE_SECONDS
 from .cluster import MIN_ROUNDS
+from .probe_errors import CONTROLLER_LOG, NO_ACCOUNT
 
 CHECK = "add-on proofs"
 POLL_SECONDS = 0.5
@@ -68,6 +69,8 @@ def _attempt(step: Step) -> Obstacle | None:
     except (ApiError, UnreachableError) as exc:
         if is_denial(exc.found):
             return Obstacle(exc.found, "Exempt the namespaces quorum-verify-* from the admission policy", 0, "warn")
+        if lacks_service_account(exc.found):
+            return Obstacle(NO_ACCOUNT, CONTROLLER_LOG)
         return Obstacle(f"{exc.what}: {exc.found}", exc.next_step, SHORT_PATIENCE_SECONDS)
     except InputError as exc:
         return Obstacle(": ".join(filter(None, (exc.what, exc.where, exc.found))), exc.next_step, 0)

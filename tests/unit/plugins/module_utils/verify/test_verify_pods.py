@@ -19,10 +19,12 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.https import R
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kube.node import Node
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import old_probes, probe_network, probe_search
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify import probe_pods as subject
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.cluster import wait_until_settled
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_dial import connection_error
-from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_manifests import ProbeSpec
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_manifests import ProbeSpec, pod_object
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_status import ProbePod
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.probe_workload import check_workload, probe_workload
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.proof_steps import Trial, run_trials
 from tests.unit.doubles.api import ApiRequest, FakeApi, reply
 
 NAMESPACE = "quorum-verify-1"
@@ -298,13 +300,38 @@ def test_no_pair_fails_because_the_api_server_cannot_reach_its_source(api: Probe
 
 
 def test_creation_continues_after_an_error(api: ProbeCluster) -> None:
-    api.on("POST */pods", ApiError("refused", status=403, found="serviceaccount default not found"))
+    api.on("POST */pods", ApiError("refused", status=403, found="the namespace is being terminated"))
     probe = start(api)
     (row,) = probe.rows(among("cp1", "w1"), READY, late=False)
-    assert (row.status, row.found) == ("fail", "serviceaccount default not found")
+    assert (row.status, row.found) == ("fail", "the namespace is being terminated")
     assert 0 < row.patience < 60
     api.on("POST */pods", api.serve)
     assert all(row.status == "ok" for row in probe.rows(among("cp1", "w1"), READY, late=False))
+
+
+@pytest.mark.parametrize("is_proof", [False, True])
+@pytest.mark.parametrize(("resumes", "status"), [(60, "ok"), (600, "fail")])
+def test_pods_wait_for_the_controller_manager(api: ProbeCluster, is_proof: bool, resumes: int, status: str) -> None:
+    message = (
+        f'pods "probe-0" is forbidden: error looking up service account {NAMESPACE}/default: '
+        'serviceaccount "default" not found'
+    )
+    clock, probe = api.clock, start(api)
+    until = clock.now() + resumes
+    api.on("POST */pods", lambda asked: reply(403, {"message": message}) if clock.now() < until else api.serve(asked))
+
+    def create_pod() -> None:
+        api.create(f"{BASE}/pods", pod_object("probe-0", "w1", SPEC.image))
+
+    def one_round(_elapsed: float) -> list[Row]:
+        return probe.rows(among("w1"), READY, late=False)
+
+    if is_proof:
+        rows = run_trials([Trial("ingress", "a pod runs", [create_pod])], clock.now, clock.sleep, 120)
+    else:
+        rows = wait_until_settled(one_round, clock.now, clock.sleep, 120).rows
+    assert {row.status for row in rows} == {status}
+    assert ("component=kube-controller-manager" in rows[0].next_step) == (status == "fail")
 
 
 def test_a_namespace_is_deleted_even_if_the_response_to_its_creation_was_lost(api: ProbeCluster) -> None:
