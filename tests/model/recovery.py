@@ -23,12 +23,13 @@ from dataclasses import dataclass, field
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import next_steps
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.next_steps import NextAction, NextStep
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.operations import read_unfinished
+from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.checks import DISABLE_KEEPALIVED
 from ansible_collections.quorum.kubeadm.plugins.module_utils.verify.leftovers import RELOAD_HAPROXY
 from tests.model import actions, invariants
 from tests.model.actions import PREVIEWED, Action, Play
 from tests.model.drivers.backup import LATEST
 from tests.model.drivers.playbooks import DRIVERS
-from tests.model.inventory import ADDRESSES, API_FLAGS, DEFAULTS, UNKNOWN_FLAG, VERSION
+from tests.model.inventory import ADDRESSES, API_FLAGS, DEFAULTS, UNKNOWN_FLAG, VERSION, VIP_VARIABLE
 from tests.model.observation import observe
 from tests.model.simulation import FAILED, PASSED, Outcome, apply
 from tests.model.world import World
@@ -95,6 +96,9 @@ def _translate(world: World, action: NextAction, last: Play) -> Action | next_st
         return _filled_in(world, last.with_options(**action.options))
     if isinstance(action, next_steps.Shell) and action.command == RELOAD_HAPROXY:
         return actions.ReloadHaproxy(action.host)
+    if isinstance(action, next_steps.Shell) and action.command == DISABLE_KEEPALIVED:
+        holder = world.vip_holder(world.inventory.variables[VIP_VARIABLE])
+        return actions.PowerOff(holder.name) if holder and holder.name not in world.inventory.hosts else None
     if isinstance(action, (next_steps.Manual, next_steps.Shell, next_steps.Wait)):
         return next_steps.Manual("repair")
     return _inventory_edit(action)

@@ -154,6 +154,15 @@ def _load_balancers(request: RemovalRequest) -> Iterator[Finding]:
             yield warning(name, "load-balancers", found, step)
 
 
+def _dead_balancers(request: RemovalRequest) -> Iterator[Finding]:
+    """The others stop sending it their adverts, so it would become a VRRP master."""
+    for machine in request.leaving(LOAD_BALANCER):
+        if machine.state == DEAD and machine.name != request.replacement:
+            found = "it cannot be reset, so its keepalived will take the VIP if the machine starts again"
+            step = Manual("Keep it powered off or disconnected until it is reinstalled", machine.name)
+            yield warning(machine.name, "load-balancers", found, NextStep(step))
+
+
 def _route_for_join(request: RemovalRequest) -> Iterator[Finding]:
     """Without local proxies, a node joins through the VIP."""
     cluster, balancers = request.cluster, request.cluster.hosts_with(LOAD_BALANCER)
@@ -347,6 +356,7 @@ CHECKS: tuple[Callable[[RemovalRequest], Iterator[Finding]], ...] = (
     _only_control_plane,
     _endpoint,
     _load_balancers,
+    _dead_balancers,
     _route_for_join,
     _foreign_vip,
     _split_brain,

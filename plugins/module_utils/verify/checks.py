@@ -48,6 +48,7 @@ from .repairs import repair_node
 OWN_DESCRIPTION = "quorum.kubeadm"
 NODE_UNITS = ("containerd", "kubelet")
 LB_UNITS = ("haproxy", "keepalived")
+DISABLE_KEEPALIVED = "systemctl disable --now keepalived"
 RUNNING = ("active", "reloading", "refreshing")
 # How long to wait for a failed check. Components that start after a join get longer than those that should be running.
 PATIENCE_SECONDS = 3600.0
@@ -306,7 +307,14 @@ def check_vip(hosts: HostResults, vip: str) -> list[Row]:
         return []
     unreachable = [name for name in hosts.balancers if hosts.results[name] is None]
     hint = f" ({names(unreachable)} could not be reached)" if unreachable else ""
-    return [Row("vip", vip, "fail", f"not on any host{hint}", "Check keepalived on the load balancers")]
+    step = NextStep(
+        Manual("Check keepalived on the load balancers"),
+        OR,
+        ". If the VIP responds, another machine has it, such as a load balancer that was removed while it was down. "
+        "On that machine, run ",
+        Shell(DISABLE_KEEPALIVED),
+    )
+    return [Row("vip", vip, "fail", f"not on any host{hint}", step)]
 
 
 def check_etcd(etcd: Mapping[str, Any], expected: Sequence[str]) -> list[Row]:

@@ -213,6 +213,7 @@ def test_a_load_balancer_leaves_its_peer(state: str) -> None:
     assert parts(plan).get("balancer", []) == (["lb2"] if state == "alive" else [])
     assert plan.as_dict()["forget"] == []
     assert plan.tolerance["after"] == "1 load balancers"
+    assert ("its keepalived will take the VIP" in str(plan.findings)) == (state == "dead")
 
 
 def test_the_only_load_balancer_stays() -> None:
