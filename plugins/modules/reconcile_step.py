@@ -23,7 +23,7 @@ options:
         API endpoint match this control plane node.
       - V(moved) moves flannel's pods on this node into O(subnets).
       - V(announced) runs on a control plane node, and makes flannel on all nodes read each Node's subnets again.
-      - V(finished) deletes the record and the copy of the snapshot.
+      - V(finished) deletes the record, the copy of the snapshot, and the hold of static pods that have all started.
     type: str
     required: true
     choices: [recorded, queried, reconciled, moved, announced, finished]

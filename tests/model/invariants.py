@@ -10,7 +10,11 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import KUBELET_CONF
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import ROTATION_CONFIG_MAP
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import CA_ROTATION
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import (
+    CA_ROTATION,
+    RESTORE_COPIES,
+    STATIC_PODS_KEPT,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API, COMPONENTS, ETCD
 from tests.model import kubeconfig, manifests
@@ -124,8 +128,8 @@ def leftovers(world: World) -> Iterator[str]:
         if set(pem.blocks(bundle)) != set(pem.blocks(server.files[CA])):
             yield f"{name} has other CAs than the control planes"
     for machine in (world.machines[name] for name in world.inventory.hosts):
-        if machine.below("/var/lib/quorum-kubeadm/restore/"):
-            yield f"{machine.name} has the copy of a snapshot"
+        if left := [path for folder in (RESTORE_COPIES, STATIC_PODS_KEPT) for path in machine.below(f"{folder}/")]:
+            yield f"{machine.name} still has {', '.join(left)}"
         if machine.proxy_backends and set(machine.proxy_backends) != set(world.inventory.groups["kube_control_plane"]):
             yield f"the proxy on {machine.name} has other control planes than the inventory"
         if machine.balancer and machine.balancer.drained:

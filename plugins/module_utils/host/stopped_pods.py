@@ -105,6 +105,11 @@ def is_fenced(host: Host) -> bool:
     return bool(pods.components) and pods.cause != RESTART
 
 
+def has_unused_hold(host: Host) -> bool:
+    """Whether the host has a permanent hold, although none of its pods is stopped."""
+    return host.read_text(paths.STATIC_PODS_HOLD) == HOLD and not read_stopped_pods(host, {}).components
+
+
 def record_hold(host: Host, *, temporary: bool) -> None:
     """Call this before the pods stop. A temporary hold never lifts a permanent one."""
     if not (temporary and host.exists(paths.STATIC_PODS_HOLD)):

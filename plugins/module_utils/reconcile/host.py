@@ -24,7 +24,7 @@ from ..host.host import Host
 from ..host.kubeadm_files import COMPONENTS
 from ..host.kubernetes import manifest_image, read_marker
 from ..host.manifest_flags import flag
-from ..host.stopped_pods import is_fenced
+from ..host.stopped_pods import has_unused_hold, is_fenced
 from ..kube.client import KubeApi, open_api
 from ..kubeadm.static_pods import API
 from ..pod_network.migration import CILIUM_FILE, FLANNEL_FILE, LEFTOVERS, RENAMED_FLANNEL_FILE
@@ -97,13 +97,17 @@ def write_record(host: Host, write: Write, playbook: str, options: Mapping[str, 
 
 
 def finish(host: Host, write: Write, network: str) -> list[str]:
-    """Leave only the CNI configuration of `network`, if one is given. Then delete the snapshot and the record."""
+    """Leave only the CNI configuration of `network`, if one is given. Then delete what the restore has left."""
     steps = []
     # flannel writes its file only when it starts.
     if network == FLANNEL and (renamed := host.read_text(RENAMED_FLANNEL_FILE)):
         steps.append(f"restore {FLANNEL_FILE}")
         write(FLANNEL_FILE, renamed)
-    for path in filter(host.exists, (*LEFTOVERS.get(network, ()), paths.RESTORE_COPIES, paths.RESTORE_RECORD)):
+    unused = [*LEFTOVERS.get(network, ()), paths.RESTORE_COPIES]
+    # A restore that was interrupted while its pods started has left its hold, which would fence the next restart.
+    if host.exists(paths.RESTORE_RECORD) and has_unused_hold(host):
+        unused.append(paths.STATIC_PODS_KEPT)
+    for path in filter(host.exists, (*unused, paths.RESTORE_RECORD)):
         steps.append(f"delete {path}")
         write(path, None)
     return steps

@@ -400,3 +400,18 @@ def test_the_end_returns_a_migrated_node_to_flannel_and_deletes_the_snapshot(tmp
     assert step(host, state="finished", network="flannel")
     assert [path for path in tmp_path.rglob("*") if path.is_file()] == [Path(host.real(migration.FLANNEL_FILE))]
     assert host.read_text(migration.FLANNEL_FILE) == migration.RENAMED_FLANNEL_FILE
+
+
+@pytest.mark.parametrize(
+    ("hold", "started", "is_deleted"), [("hold", True, True), ("hold", False, False), ("restart", True, False)]
+)
+def test_the_end_deletes_only_a_hold_whose_pods_have_started(
+    tmp_path: Path, hold: str, started: bool, is_deleted: bool
+) -> None:
+    host = FakeHost(tmp_path)
+    host.write(paths.RESTORE_RECORD, "{}")
+    host.write(paths.STATIC_PODS_HOLD, hold)
+    host.write(f"{paths.STATIC_PODS_KEPT}/etcd.yaml", "")
+    host.write(f"{paths.STATIC_PODS}/{'etcd' if started else 'other'}.yaml", "")
+    assert step(host, state="finished", network="")
+    assert host.exists(paths.STATIC_PODS_KEPT) != is_deleted
