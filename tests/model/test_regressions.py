@@ -174,3 +174,8 @@ def test_startup_returns_the_other_nodes_to_service_if_one_was_reinstalled() -> 
     scenario = Scenario(*UNFINISHED["shutdown"], Wipe("w1"))
     world = scenario.do(*map(PowerOn, scenario.world.inventory.hosts), Play("startup")).world
     assert [name for name, node in world.store.nodes.items() if node.is_cordoned] == ["w1"]
+
+
+def test_control_planes_that_are_lost_during_an_upgrade_return_together() -> None:
+    scenario = Scenario(*stopped("upgrade", "cp1: delete the saved manifests"), *_in_turn("recover"))
+    assert scenario.do(*scenario.recovery()).world.ready_apis == ["cp1", "cp2", "cp3"]

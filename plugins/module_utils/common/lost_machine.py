@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from .login_errors import login_step
 from .next_steps import OR, THEN_RERUN, AddHost, Manual, NextAction, NextStep, Playbook, RemoveHost, Rerun
 
@@ -21,24 +23,32 @@ def replace_first(name: str, **options: object) -> NextStep:
     )
 
 
-def leave_out(name: str, resume: NextAction | str = RERUN, join: str = "add_nodes") -> NextStep:
-    """For a machine that is in the inventory, but can join only after the operation. join: the playbook for that."""
+def leave_out(
+    name: str, resume: NextAction | str = RERUN, join: str = "add_nodes", others: Sequence[str] = ()
+) -> NextStep:
+    """For a machine that is in the inventory, but can join only after the operation. join: the playbook for that.
+
+    others: machines that leave and return together with it.
+    """
+    names = [name, *others]
+    start = "start fresh machines in their place" if others else "start a fresh machine in its place"
     return NextStep(
-        RemoveHost(name),
-        ", then ",
+        *(part for one in names for part in (RemoveHost(one), ", ")),
+        "then ",
         resume,
         ". Afterwards, ",
-        Manual("start a fresh machine in its place", name),
-        ", ",
-        AddHost(name),
+        Manual(start, name),
+        *(part for one in names for part in (", ", AddHost(one))),
         ", and run ",
-        Playbook(join, nodes=name),
+        Playbook(join, nodes=",".join(names)),
     )
 
 
-def remove_first(name: str, resume: NextAction | str = RERUN) -> NextStep:
+def remove_first(name: str, resume: NextAction | str = RERUN, others: Sequence[str] = ()) -> NextStep:
     """remove_node works while joins are refused."""
-    return NextStep("remove it: ", Playbook("remove_node", nodes=name), "; ", leave_out(name, resume))
+    lead = f"remove it together with {', '.join(others)}: " if others else "remove it: "
+    remove = Playbook("remove_node", nodes=",".join((name, *others)))
+    return NextStep(lead, remove, "; ", leave_out(name, resume, others=others))
 
 
 def replace_or_remove(name: str) -> NextStep:

@@ -46,11 +46,14 @@ def check(cluster: UpgradeScope) -> list[Finding]:
     return [*_reinstalled_nodes(cluster), *_versions(cluster)]
 
 
+def _is_reinstalled(machine: Machine) -> bool:
+    return bool(machine.node) and not (machine.problem or machine.is_ready or traces(machine.facts.kubernetes))
+
+
 def _reinstalled_nodes(cluster: UpgradeScope) -> Iterator[Finding]:
-    for machine in cluster.snapshot.nodes:
-        if machine.node and not (machine.problem or machine.is_ready or traces(machine.facts.kubernetes)):
-            step = NextStep("If it was reinstalled, ", _if_lost(cluster, machine))
-            yield fatal(machine.name, "node", "a fresh machine responds at the address of this node", step)
+    for machine in filter(_is_reinstalled, cluster.snapshot.nodes):
+        step = NextStep("If it was reinstalled, ", _if_lost(cluster, machine))
+        yield fatal(machine.name, "node", "a fresh machine responds at the address of this node", step)
 
 
 def advice(cluster: UpgradeScope) -> dict[tuple[str, str], str]:
@@ -79,11 +82,14 @@ def _join_version(cluster: UpgradeScope) -> str:
 
 def _if_lost(cluster: UpgradeScope, machine: Machine) -> NextStep:
     name, snapshot = machine.name, cluster.snapshot
+    planes = snapshot.names(CONTROL_PLANE) if CONTROL_PLANE in machine.roles else ()
+    # One by one, they could not return, because a join that leaves an even number of control planes is refused.
+    others = [one.name for one in snapshot.nodes if one.name != name and one.name in planes and _is_reinstalled(one)]
     # Two stacked etcd members lose their quorum when one restarts.
     needed = 3 if cluster.target.etcd else 2
-    has_downtime = CONTROL_PLANE in machine.roles and len(snapshot.names(CONTROL_PLANE)) <= needed
+    has_downtime = bool(planes) and len(planes) - len(others) <= needed
     accept = NextStep("continue with a short API outage: ", Rerun(allow_downtime=True))
-    remove = remove_first(name, accept if has_downtime else Rerun())
+    remove = remove_first(name, accept if has_downtime else Rerun(), others)
     version = _join_version(cluster)
     if not version:
         return remove
