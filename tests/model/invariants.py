@@ -218,8 +218,11 @@ class RunWatch:
             raise ViolationError("records agree", f"after {playbook}, {disagreement}")
 
     def _check_rotation(self, joined: Machine) -> None:
-        """A rotation that has not prepared a node would drop the CA of its certificates. An extension drops none."""
-        machines = (self.world.machines[name] for name in self.world.inventory.hosts)
+        """A rotation that has not prepared a node would drop the CA of its certificates. An extension drops none.
+
+        Until a control plane has the record, the rotation has no keys, and its next run prepares every host.
+        """
+        machines = (self.world.machines[name] for name in self.world.inventory.groups["kube_control_plane"])
         records = {machine.name: machine.files.get(CA_ROTATION) for machine in machines if machine.is_on}
         rotating = [name for name, text in records.items() if text and parse_record(text).rotation.mode != EXTEND]
         if rotating and joined.name not in rotating:

@@ -7,6 +7,7 @@ import pytest
 from tests.model.actions import PREVIEWED, Action, Age, Create, Destroy, Play, PowerOff, PowerOn, Unlist, Wipe
 from tests.model.drivers.backup import MANUAL
 from tests.model.inventory import NEW_VERSION
+from tests.model.kubeadm import CA
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
 from tests.model.simulation import PASSED, REFUSED
@@ -179,3 +180,11 @@ def test_startup_returns_the_other_nodes_to_service_if_one_was_reinstalled() -> 
 def test_control_planes_that_are_lost_during_an_upgrade_return_together() -> None:
     scenario = Scenario(*stopped("upgrade", "cp1: delete the saved manifests"), *_in_turn("recover"))
     assert scenario.do(*scenario.recovery()).world.ready_apis == ["cp1", "cp2", "cp3"]
+
+
+def test_a_rotation_includes_a_worker_that_joined_before_any_control_plane_had_the_record() -> None:
+    scenario = Scenario(*stopped("rotate-ca", "w1: write ca-rotation.json"), *_in_turn("add-worker"))
+    before = scenario.world.machines["w2"].files[CA]
+    world = scenario.do(*scenario.recovery()).world
+    assert before != world.machines["w2"].files[CA] == world.machines["cp1"].files[CA]
+    assert "w2" in world.working_kubelets
