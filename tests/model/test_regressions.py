@@ -74,6 +74,10 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
     "only-the-workers-await-the-upgrade": (Create(leader="cp1"), *_in_turn("canary")),
     "site-with-wiped-balancer-and-control-plane": (Wipe("lb1"), Wipe("cp3"), Play("site")),
     "recovery-is-killed-while-the-pods-start": stopped("recover-snapshot", "cp1: start kube-scheduler"),
+    "worker-joins-while-older-api-servers-are-down": (
+        Play("upgrade", kube_version=NEW_VERSION, roll_until="cp1", outage=("API of cp2,cp3", "lb1: drain cp1")),
+        *_in_turn("add-worker"),
+    ),
     "removed-balancer-returns": (PowerOff("lb1"), Play("remove_node", nodes="lb1"), PowerOn("lb1"), Unlist("lb1")),
     "only-balancer-dies-during-ca-rotation": (*ONE_BALANCER, *UNFINISHED["ca-rotation"], Destroy("lb1")),
     "only-balancer-dies-during-leak": (*ONE_BALANCER, *UNFINISHED["leak"], Destroy("lb1")),

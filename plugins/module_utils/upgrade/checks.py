@@ -100,11 +100,12 @@ def _if_lost(cluster: UpgradeScope, machine: Machine) -> NextStep:
 def _versions(cluster: UpgradeScope) -> list[Finding]:
     wanted = parse_version(cluster.target.version)
     findings = [*skew.preview(wanted), *_upgrade_path(cluster, wanted)]
-    oldest = min(cluster.api_versions, default=None)
+    newest = max(cluster.api_versions, default=None)
     for node in cluster.nodes:
         kubelet = known_version(node.kubelet)
-        # The kubelet of a control plane is upgraded together with its own API server, while other servers may be older.
-        api_server = known_version(node.api) if node.is_control_plane else oldest
+        # The kubelet of a control plane is upgraded together with its own API server. A worker may have joined while
+        # the older servers were down, and only finishing the upgrade ends that skew.
+        api_server = known_version(node.api) if node.is_control_plane else newest
         if kubelet:
             findings += _kubelet(node.name, kubelet, wanted, api_server)
     return findings + _etcd_versions(cluster, wanted)
