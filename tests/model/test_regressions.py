@@ -78,6 +78,7 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
         Play("upgrade", kube_version=NEW_VERSION, roll_until="cp1", outage=("API of cp2,cp3", "lb1: drain cp1")),
         *_in_turn("add-worker"),
     ),
+    "certificates-expire-during-a-replacement": (*stopped("replace-control-plane", "cp2: reset"), Age(400)),
     "removed-balancer-returns": (PowerOff("lb1"), Play("remove_node", nodes="lb1"), PowerOn("lb1"), Unlist("lb1")),
     "only-balancer-dies-during-ca-rotation": (*ONE_BALANCER, *UNFINISHED["ca-rotation"], Destroy("lb1")),
     "only-balancer-dies-during-leak": (*ONE_BALANCER, *UNFINISHED["leak"], Destroy("lb1")),

@@ -46,8 +46,13 @@ class HostRenewal:
     drained_on: tuple[str, ...] = ()  # load balancers on which an interrupted run left it drained
 
     @property
+    def returns_on(self) -> tuple[str, ...]:
+        """The load balancers on which this run ends its drain. A wiped or fenced host has no API server to offer."""
+        return self.drained_on if self.can_start else ()
+
+    @property
     def all_steps(self) -> tuple[str, ...]:
-        return (*self.steps, *(f"put back into service on {name}" for name in self.drained_on))
+        return (*self.steps, *(f"put back into service on {name}" for name in self.returns_on))
 
     def needs(self, *parts: str) -> bool:
         """Whether any of these parts of its plan is not empty."""
@@ -133,7 +138,7 @@ def plan_renewal(
 
     A control plane that is still drained goes first, because no other may stop until it is back in service.
     """
-    ordered = sorted(hosts, key=lambda host: (not host.drained_on, host.name == leader, host.name))
+    ordered = sorted(hosts, key=lambda host: (not host.returns_on, host.name == leader, host.name))
     control_planes = [host for host in ordered if CONTROL_PLANE in host.roles]
     api_down = bool(api_error) and not any(host.api_usable for host in control_planes)
     expired = any(host.expired for host in ordered)
@@ -189,7 +194,7 @@ def _restarting(hosts: Sequence[HostRenewal], mode: str) -> tuple[str, ...]:
 def _checked_first(hosts: Sequence[HostRenewal], mode: str) -> tuple[str, ...]:
     """The hosts that restart something. Empty if the run repairs a host, which may make the other restarts safe."""
     restarting = [host for host in hosts if host.needs("restarts")]
-    resumes = any(host.drained_on or host.needs("interrupted") for host in hosts)
+    resumes = any(host.returns_on or host.needs("interrupted") for host in hosts)
     repairs_api_server = any(CONTROL_PLANE in host.roles and not host.api_ready for host in restarting)
     if mode != ROLLING or resumes or repairs_api_server:
         return ()
@@ -236,7 +241,7 @@ def _groups(hosts: Sequence[HostRenewal], files_first: bool, *, files_only: bool
         return tuple(host.name for host in hosts if role in host.roles and host.needs(*parts))
 
     due = set(with_role(CONTROL_PLANE, "renew", "carried", "restarts", "interrupted", "kept"))
-    still_drained = {host.name for host in hosts if host.plan is not None and host.drained_on}
+    still_drained = {host.name for host in hosts if host.returns_on}
     control_planes = tuple(host.name for host in hosts if host.name in due or host.name in still_drained)
     machines = tuple(host.name for host in hosts if _is_etcd_machine(host) and host.needs("renew", "restarts", "kept"))
     workers = tuple(host.name for host in hosts if host.plan and host.plan["kubelet"] == JOIN)
