@@ -86,6 +86,11 @@ held:
   returned: success
   type: list
   elements: str
+starting:
+  description: Components that were started again by a call that has not seen them healthy. V(started) finishes that.
+  returned: success
+  type: list
+  elements: str
 runs:
   description: Components with a running process.
   returned: success

@@ -11,7 +11,11 @@ from typing import TYPE_CHECKING, Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.files import CertificateFiles
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import KUBELET_CONF, LEAF, Slot
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
-from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import STATIC_PODS, STATIC_PODS_KEPT
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import (
+    DRILL_RECORD,
+    STATIC_PODS,
+    STATIC_PODS_KEPT,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption import config as encryption
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host, Result
 from ansible_collections.quorum.kubeadm.plugins.module_utils.interrupted.static_pods import recover
@@ -203,6 +207,8 @@ class Machine(Files):
 
     def power_on(self) -> None:
         self.is_on, self.boots = True, self.boots + 1
+        # A drill's service rolls it back at boot.
+        self.files.pop(DRILL_RECORD, None)
         self.start_kubelet()
 
     def recover_pods(self) -> list[str]:

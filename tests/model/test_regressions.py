@@ -79,6 +79,8 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
         *_in_turn("add-worker"),
     ),
     "certificates-expire-during-a-replacement": (*stopped("replace-control-plane", "cp2: reset"), Age(400)),
+    "key-rotation-is-killed-in-its-last-start": stopped("rotate-key", "cp2: start kube-apiserver (3)"),
+    "target-of-a-drill-is-lost": (*UNFINISHED["drill"], PowerOff("w1")),
     "removed-balancer-returns": (PowerOff("lb1"), Play("remove_node", nodes="lb1"), PowerOn("lb1"), Unlist("lb1")),
     "only-balancer-dies-during-ca-rotation": (*ONE_BALANCER, *UNFINISHED["ca-rotation"], Destroy("lb1")),
     "only-balancer-dies-during-leak": (*ONE_BALANCER, *UNFINISHED["leak"], Destroy("lb1")),

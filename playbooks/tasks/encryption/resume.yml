@@ -13,11 +13,11 @@
     state: host_locked
   when: __cluster.control_planes | length == 1 and __rotate_pods.held | default([]) == ['kube-apiserver']
 
-- name: encryption | resume | Restart the stopped API server with its current keys
+- name: encryption | resume | Start the API server with its current keys, and wait until it is healthy
   quorum.kubeadm.static_pods_hold:
     state: started
     components: [kube-apiserver]
-  when: __rotate_pods.held | default([]) == ['kube-apiserver']
+  when: (__rotate_pods.held | default([]) or __rotate_pods.starting | default([])) == ['kube-apiserver']
 
 - name: encryption | resume | Undo an interrupted run's drain in HAProxy
   ansible.builtin.import_tasks: ../service/undo_drain.yml

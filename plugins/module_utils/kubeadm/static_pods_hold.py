@@ -38,7 +38,9 @@ class StaticPodStatus:
     def facts(self) -> dict[str, list[str]]:
         """The status in the format that modules return."""
         known = [name for name in COMPONENTS if name in {**self.manifests, **self.saved_manifests}]
-        return {"held": self.stopped, "known": known, "runs": list(self.running)}
+        saved = self.saved_manifests
+        starting = [name for name in COMPONENTS if name in saved and saved[name] == self.manifests.get(name)]
+        return {"held": self.stopped, "starting": starting, "known": known, "runs": list(self.running)}
 
 
 def read_status(pods: StaticPodIo) -> StaticPodStatus:

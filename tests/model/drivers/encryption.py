@@ -107,7 +107,7 @@ def _begin(run: Run, query: Callable[[Machine], Result]) -> Result:
         for machine in run.reachable(run.layout.control_planes):
             pods = read_status(machine).facts()
             run.register(registers.ROTATION_STOPPED_PODS, {machine.name: pods})
-            if pods["held"] == [API]:
+            if (pods["held"] or pods["starting"]) == [API]:
                 service.start_pods(machine, [API])
     service.undo_drain(run, run.layout.control_planes)
     run.read_hosts(run.layout.control_planes)
