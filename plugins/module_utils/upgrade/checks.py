@@ -112,7 +112,7 @@ def _versions(cluster: UpgradeScope) -> list[Finding]:
 
 
 def _kubelet(name: str, kubelet: Version, wanted: Version, api_server: Version | None) -> Iterable[Finding]:
-    """Check the kubelet's version skew. `api_server` is the version of the API server that it currently uses."""
+    """Check the kubelet's version skew. `api_server` is the newest version among the API servers it may use."""
     newer = (
         skew.kubelet_with_api(kubelet, api_server)
         if api_server and kubelet.minors_after(api_server) > 0
