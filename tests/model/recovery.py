@@ -96,7 +96,7 @@ def _translate(world: World, action: NextAction, last: Play) -> Action | next_st
         return _filled_in(world, last.with_options(**action.options))
     if isinstance(action, next_steps.Shell) and action.command == RELOAD_HAPROXY:
         return actions.ReloadHaproxy(action.host)
-    if isinstance(action, next_steps.Shell) and action.command == DISABLE_KEEPALIVED:
+    if action == DISABLE_KEEPALIVED:
         holder = world.vip_holder(world.inventory.variables[VIP_VARIABLE])
         return actions.PowerOff(holder.name) if holder and holder.name not in world.inventory.hosts else None
     if isinstance(action, (next_steps.Manual, next_steps.Shell, next_steps.Wait)):

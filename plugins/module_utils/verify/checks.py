@@ -35,6 +35,7 @@ from ..common.next_steps import (
 )
 from ..common.node_result import kubernetes_of
 from ..common.report_rows import Row, names
+from ..common.reversible import disable_unit
 from ..common.units import EVICTION_GUARD
 from ..etcd.diagnosis import ALARM_STEPS, QUOTA_PREFIX
 from ..host.stopped_pods import StoppedPods
@@ -48,7 +49,7 @@ from .repairs import repair_node
 OWN_DESCRIPTION = "quorum.kubeadm"
 NODE_UNITS = ("containerd", "kubelet")
 LB_UNITS = ("haproxy", "keepalived")
-DISABLE_KEEPALIVED = "systemctl disable --now keepalived"
+DISABLE_KEEPALIVED = disable_unit("keepalived")[0]
 RUNNING = ("active", "reloading", "refreshing")
 # How long to wait for a failed check. Components that start after a join get longer than those that should be running.
 PATIENCE_SECONDS = 3600.0
@@ -312,7 +313,7 @@ def check_vip(hosts: HostResults, vip: str) -> list[Row]:
         OR,
         ". If the VIP responds, another machine has it, such as a load balancer that was removed while it was down. "
         "On that machine, run ",
-        Shell(DISABLE_KEEPALIVED),
+        DISABLE_KEEPALIVED,
     )
     return [Row("vip", vip, "fail", f"not on any host{hint}", step)]
 
