@@ -82,6 +82,7 @@
     __first: *first
     site_restores: &restores "{{ '' if 'kube_restore_resumed' in groups else __first }}"
     kube_preflight_restore_ca: "{{ hostvars[__first].__restore.plan.ca_pem }}"
+    __kube_preflight_restore_version: "{{ hostvars[__first].__restore.plan.kube_version }}"
     # --check stops once the plan has grouped the hosts: later steps need files that only a real run copies.
     site_prepared: "{{ ansible_check_mode and 'kube_site_init' in groups }}"
 

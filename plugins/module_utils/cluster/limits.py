@@ -36,6 +36,8 @@ class PreflightRules:
     restores: str = ""
     # The certificate of that cluster's CA, which is not on the host yet.
     restore_ca: str = ""
+    # The Kubernetes version of its backup.
+    restore_version: str = ""
     # Machines outside the run that await their replacement, which will configure them.
     due: list[str] = field(default_factory=list)
     # A machine that will be removed and reset before it joins again. The checks assume that this has happened.
@@ -63,6 +65,7 @@ RULES: dict[str, read.Reader] = {
     "etcd_remove": read.names,
     "restores": read.optional(read.text(read.DNS, "a host of kube_control_plane")),
     "restore_ca": str,
+    "restore_version": str,
     "replaced": str,
     "due": read.names,
     "changes_endpoint": read.truth,

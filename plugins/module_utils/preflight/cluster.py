@@ -244,6 +244,9 @@ def kubelet_versions(context: PreflightContext) -> Iterator[Finding]:
         step = NextStep(skew.upgrade_command(str(desired)))
         if not verdict.allowed:
             yield fatal(host.name, "version", verdict.reason, step)
+        elif host.name in context.plan.awaiting_upgrade:
+            found = f"its kubelet runs {kubelet}, because the upgrade to {desired} was unfinished"
+            yield warning(host.name, "version", found, NextStep("After the restore, finish it: ", step))
         elif kubelet > desired and oldest is None:
             found = f"its kubelet runs {kubelet}, which is newer than kube_version {desired}"
             yield fatal(host.name, "version", found, _keep_or_roll_back(kubelet))

@@ -40,7 +40,7 @@ from .node_actions import (
     reset_step,
     worker_action,
 )
-from .prepared import is_prepared
+from .prepared import awaiting_upgrade, is_prepared
 
 NEW, EXISTING = "new", "existing"
 ONLY_LB, ONLY_ETCD, UNREACHABLE = "lb", "etcd", "unreachable"
@@ -68,6 +68,8 @@ class SitePlan:
     # Hosts on which nothing has to be prepared, and those of them that are workers with nothing else to do.
     prepared: tuple[str, ...] = ()
     idle: tuple[str, ...] = ()
+    # Workers in `prepared` that keep an older version through a restore.
+    awaiting_upgrade: tuple[str, ...] = ()
     # Control planes whose join was interrupted after etcd had started there.
     resumes: tuple[str, ...] = ()
     etcd: SiteEtcdPlan = field(default_factory=SiteEtcdPlan)
@@ -330,7 +332,8 @@ def plan_site(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> SitePlan:
     etcd = _plan_etcd(inputs, nodes, plan, evidence)
     proxies = plan_proxies(inputs, nodes, plan.ca_pem, evidence.api.live)
     outdated = set(proxies.outdated)
-    prepared = [name for name in sorted(nodes) if _needs_no_preparation(inputs, nodes[name], etcd, outdated)]
+    older = awaiting_upgrade(inputs, nodes)
+    current = [name for name in sorted(nodes) if _needs_no_preparation(inputs, nodes[name], etcd, outdated)]
     return replace(
         plan,
         etcd=etcd,
@@ -342,8 +345,9 @@ def plan_site(inputs: SiteInputs, nodes: Mapping[str, NodeInfo]) -> SitePlan:
         node_ips={host.name: host.node_ip for host in inputs.hosts.values() if host.node_ip},
         extra=_extra_nodes(inputs, nodes),
         due=tuple(inputs.rules.due),
-        prepared=tuple(prepared),
-        idle=tuple(name for name in prepared if plan.hosts.get(name) == KEEP and inputs.hosts[name].groups == {WORKER}),
+        prepared=tuple(sorted({*current, *older})),
+        idle=tuple(name for name in current if plan.hosts.get(name) == KEEP and inputs.hosts[name].groups == {WORKER}),
+        awaiting_upgrade=older,
         findings=plan.findings + etcd.findings + (*check_facts(inputs, nodes), *damage.check_etcd_ca(inputs, nodes)),
     )
 

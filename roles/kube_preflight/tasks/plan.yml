@@ -61,4 +61,5 @@
         switches_backend: "{{ __kube_preflight_switches_backend | default(false) }}"
         restores: "{{ kube_preflight_restores }}"
         restore_ca: "{{ kube_preflight_restore_ca }}"
+        restore_version: "{{ __kube_preflight_restore_version | default('') }}"
   register: __kube_preflight_plan

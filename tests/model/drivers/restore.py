@@ -304,7 +304,10 @@ def restore_cluster(run: Run) -> None:
     if plan.resumes:
         reconcile.match_hosts(run, run.layout.nodes)
     restores = "" if plan.resumes else first
-    site.prepare(run, run.world.inventory.hosts, restores=restores, restore_ca=archive[CA.removeprefix(ETC)])
+    ca_pem = archive[CA.removeprefix(ETC)]
+    site.prepare(
+        run, run.world.inventory.hosts, restores=restores, restore_ca=ca_pem, restore_version=backup.kube_version
+    )
     for machine in run.reachable(run.world.inventory.hosts if plan.ends_rotation else ()):
         machine.remove(CA_ROTATION)
     run.scheduled["kube_restore_copy"] = [] if plan.resumes else [first]

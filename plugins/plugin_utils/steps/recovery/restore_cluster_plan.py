@@ -33,6 +33,7 @@ Results:
         `retired_keys`, names of the retired encryption keys that the snapshot needs; `warnings`. `resumes`, whether an
         earlier run has already started the first control plane on this snapshot. `ends_rotation`, whether the records
         of a CA rotation are deleted. `extended_cas`, the certificates that replace the archive's expired CAs, by path.
+        `kube_version` of the backup, empty if it is unknown.
 """
 
 from __future__ import annotations
@@ -103,7 +104,13 @@ def plan(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> dict[str, A
     )
     planned = plan_cluster_restore(hosts, backup, request, now, token)
     ca_pem = {**without_rotation(pki), **backup.extended_cas}[CLUSTER_CA]
-    return {**asdict(planned), "sha256": backup.sha256, "ca_pem": ca_pem, "extended_cas": backup.extended_cas}
+    return {
+        **asdict(planned),
+        "sha256": backup.sha256,
+        "kube_version": backup.kube_version,
+        "ca_pem": ca_pem,
+        "extended_cas": backup.extended_cas,
+    }
 
 
 class Step(StepAction):
