@@ -160,6 +160,8 @@ class Operator:
     tried: set[tuple[object, Way]] = field(default_factory=set)
     # The playbooks that have failed halfway, each with what verify has reported afterwards.
     failed: set[tuple[str, str]] = field(default_factory=set)
+    # The playbooks that have changed something and passed. The operator repeats an interrupted run of these last.
+    finished: set[str] = field(default_factory=set)
     path: list[Action] = field(default_factory=list)
     log: list[str] = field(default_factory=list)
 
@@ -190,12 +192,17 @@ class Operator:
     def _has_rejoined(self, action: Action) -> bool:
         return isinstance(action, actions.Unlist) and action.host in self.world.working_kubelets
 
+    def _was_resumed(self, action: Action) -> bool:
+        return isinstance(action, Play) and action.playbook in self.finished
+
     def _ways(self, verified: Outcome) -> Iterator[Way]:
         """An alternative has a condition, such as "if it is lost", so it is the last resort."""
         advice = [*self.printed, *self.read(verified, VERIFY)]
         yield from (way for way, rank in advice if rank == 0)
-        yield from ((action,) for action in self.unfinished if not self._has_rejoined(action))
+        repeats = [(action,) for action in self.unfinished if not self._has_rejoined(action)]
+        yield from (way for way in repeats if not self._was_resumed(way[0]))
         yield from (way for way, rank in advice if rank > 0)
+        yield from repeats
 
     def _follow(self, way: Way) -> None:
         for entry in way:
@@ -215,6 +222,8 @@ class Operator:
             self.printed = []
         if isinstance(action, Play):
             self.runs_left -= bool(outcome.steps)
+            if outcome.status == PASSED and outcome.steps:
+                self.finished.add(action.playbook)
             if outcome.status == FAILED and outcome.steps and not outcome.has_finished:
                 self.failed.add((action.playbook, apply(self.world, VERIFY).message))
             if action.playbook not in self.chosen:

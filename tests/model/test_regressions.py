@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import pytest
 
-from tests.model.actions import PREVIEWED, Action, Age, Create, Destroy, Play, PowerOff, PowerOn, Unlist, Wipe
+from tests.model.actions import PREVIEWED, Action, Age, Create, Destroy, Play, PowerOff, PowerOn, Set, Unlist, Wipe
 from tests.model.drivers.backup import MANUAL
-from tests.model.inventory import NEW_VERSION
+from tests.model.inventory import NEW_VERSION, VERSION
 from tests.model.kubeadm import CA
 from tests.model.rules import OPERATIONS
 from tests.model.scenario import Scenario
 from tests.model.simulation import PASSED, REFUSED
 from tests.model.states import UNFINISHED, WITHOUT_RECORD, stopped
+from tests.model.topologies import TOPOLOGIES
 
 
 def _in_turn(*names: str) -> tuple[Action, ...]:
@@ -80,6 +81,21 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
     ),
     "certificates-expire-during-a-replacement": (*stopped("replace-control-plane", "cp2: reset"), Age(400)),
     "key-rotation-is-killed-in-its-last-start": stopped("rotate-key", "cp2: start kube-apiserver (3)"),
+    "reboot-before-the-new-vip-is-served": (*stopped("change-endpoint", "cp1: record switching"), Play("reboot")),
+    "learner-is-wiped": (
+        TOPOLOGIES["proxies"],
+        Wipe("cp3"),
+        Play("replace_node", nodes="cp3", outage=("cp1", "cp3: start etcd")),
+        Wipe("cp3"),
+        PowerOn("cp1"),
+        Play("site"),
+    ),
+    "two-members-are-left-during-an-upgrade": (
+        *stopped("upgrade", "cp1: start kube-scheduler"),
+        Wipe("cp3"),
+        *stopped("rotate-key", "lb1: enable cp1"),
+        Play("remove_node", nodes="cp3"),
+    ),
     "target-of-a-drill-is-lost": (*UNFINISHED["drill"], PowerOff("w1")),
     "removed-balancer-returns": (PowerOff("lb1"), Play("remove_node", nodes="lb1"), PowerOn("lb1"), Unlist("lb1")),
     "only-balancer-dies-during-ca-rotation": (*ONE_BALANCER, *UNFINISHED["ca-rotation"], Destroy("lb1")),
@@ -195,3 +211,19 @@ def test_a_rotation_includes_a_worker_that_joined_before_any_control_plane_had_t
     world = scenario.do(*scenario.recovery()).world
     assert before != world.machines["w2"].files[CA] == world.machines["cp1"].files[CA]
     assert "w2" in world.working_kubelets
+
+
+@pytest.mark.parametrize("topology", TOPOLOGIES)
+def test_a_cluster_that_is_lost_before_its_workers_are_upgraded_can_be_restored(topology: str) -> None:
+    upgrade = Play("upgrade", kube_version=NEW_VERSION, roll_until="cp3")
+    scenario = Scenario(TOPOLOGIES[topology], upgrade, *_in_turn("backup", "restore-cluster"))
+    machines = scenario.world.machines
+    assert scenario.outcome.status == PASSED
+    assert machines["cp1"].version == NEW_VERSION != machines["w1"].version
+    assert scenario.recovery() == [Play("upgrade", kube_version=NEW_VERSION)]
+
+
+def test_a_restore_does_not_begin_an_upgrade() -> None:
+    outcome = Scenario(Set(VERSION, NEW_VERSION), *_in_turn("restore-cluster")).outcome
+    assert outcome.status == REFUSED
+    assert "w1: its kubelet runs" in outcome.message

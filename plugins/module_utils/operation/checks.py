@@ -266,14 +266,18 @@ def check_downtime(
             yield warning(affected, "gap", found, f"Add {title}s until there are {needed}, if outside clients need it")
             continue
         count = f"one {title}" if len(names) == 1 else f"{len(names)} {title}s"
-        yield _gap(affected, f"with only {count},", noun, f"Add {title}s until there are {needed}", allowed=allowed)
+        # site adds no machine while the API servers differ.
+        can_grow = len(set(snapshot.api.versions.values()) - {""}) < 2
+        remedy = f"Add {title}s until there are {needed}" if can_grow else ""
+        yield _gap(affected, f"with only {count},", noun, remedy, allowed=allowed)
 
 
 def _gap(hosts: str, reason: str, noun: str, remedy: str, *, allowed: bool) -> Finding:
     found = f"{reason} the API is unavailable during the {noun}"
     if allowed:
         return warning(hosts, "gap", found, "Nothing: allow_downtime accepts it")
-    return fatal(hosts, "gap", found, NextStep(remedy, OR, ", or accept the downtime: ", Rerun(allow_downtime=True)))
+    lead = (remedy, OR, ", or accept") if remedy else ("No machine can join until the upgrade is finished. Accept",)
+    return fatal(hosts, "gap", found, NextStep(*lead, " the downtime: ", Rerun(allow_downtime=True)))
 
 
 def check_evictions(

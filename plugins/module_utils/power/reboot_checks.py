@@ -8,10 +8,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from ..cluster import foreign_vip
+from ..cluster.facts import endpoint_change
 from ..common.findings import Finding, fatal, warning
 from ..common.login_errors import login_step
 from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER, MONITOR
-from ..common.next_steps import OR, NextStep, Playbook, Rerun, Shell, Wait, read_step
+from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, Rerun, Shell, Wait, read_step
+from ..load_balancer.endpoint_record import SWITCHING
 from ..operation.checks import AGAIN, is_essential
 from ..operation.schedule import OUT_OF_SERVICE, Roll
 from .machines import PoweredCluster, PoweredMachine, boot_problems, foreign_cordon, invalid_certificates
@@ -158,6 +160,21 @@ def _only_monitor(cluster: PoweredCluster, rebooting: Collection[str]) -> Iterat
         yield warning(monitors[0], "gap", found, "Watch the cluster during the reboot, or add a second monitor")
 
 
+def _endpoint_switch(cluster: PoweredCluster, rebooting: Collection[str]) -> Iterator[Finding]:
+    """A load balancer hands over the inventory's VIP, which the others may not serve yet."""
+    change = endpoint_change(machine.facts for machine in cluster.responding)
+    if not change or change.stage != SWITCHING or len(cluster.names(LOAD_BALANCER)) < 2:
+        return
+    if (change.target.vip, change.target.port) == (change.previous.vip, change.previous.port):
+        return
+    for machine in cluster.having(LOAD_BALANCER):
+        if machine.name in rebooting and not is_out_of_service(machine):
+            found = "a change of the API endpoint is unfinished, so the VIP may not move to another load balancer"
+            yield fatal(
+                machine.name, "vip", found, NextStep("Finish it: ", Playbook("change_endpoint"), ", ", THEN_RERUN)
+            )
+
+
 def check_reboot(
     cluster: PoweredCluster, request: RebootRequest, roll: Roll, repairs: Collection[str]
 ) -> Iterator[Finding]:
@@ -170,6 +187,7 @@ def check_reboot(
             yield from _updates(machine, request, roll)
         if machine.name in rebooting:
             yield from _rebootable(machine, cluster, request)
+    yield from _endpoint_switch(cluster, rebooting.difference(repairs))
     yield from _only_monitor(cluster, rebooting) if request.reboots else ()
     serving = foreign_vip.foreign_balancers(
         {machine.name: machine.facts for machine in cluster.responding}, cluster.vip

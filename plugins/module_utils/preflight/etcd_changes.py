@@ -36,7 +36,7 @@ def check_etcd_changes(
     *,
     wiped: Collection[str] = (),
 ) -> Iterator[Finding]:
-    """Simulate the changes. Learners and unstarted members are ignored: the run removes or completes them first.
+    """Simulate the changes of the voters. The run first completes learners, and removes unstarted members.
 
     leaving: addresses in removal order, each mapped to whether the user accepted losing all fault tolerance.
     joining: addresses by name.
@@ -55,7 +55,8 @@ def check_etcd_changes(
             yield _refusal(member.name, "leave", plan.reasons, state)
             return
         state = plan.after
-    for name in (name for name in wiped if _at(state, joining[name])):
+    learners = Cluster(tuple(one for one in status.members if one.started and one.learner))
+    for name in (name for name in wiped if _at(state, joining[name]) or _at(learners, joining[name])):
         step = NextStep("Replace it: ", Playbook("replace_node", nodes=name))
         yield fatal(name, CHECK, "it cannot join etcd: it has lost its data, but etcd still has its member", step)
     yield from _check_joins(state, joining)

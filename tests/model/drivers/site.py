@@ -8,13 +8,14 @@ from dataclasses import replace
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.certificates.inventory import CA_CHAIN, FORMER_CAS
-from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import join_scope
+from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.scope import join_scope, unknown_names
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import pem
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import Finding
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.config import new_configuration
 from ansible_collections.quorum.kubeadm.plugins.module_utils.encryption.kubeadm_edits import (
     encrypting_cluster_configuration,
 )
+from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import InputError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import peer_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.orphans import (
     JoinEvidence,
@@ -238,6 +239,8 @@ def site(run: Run) -> None:
 
 def add_nodes(run: Run) -> None:
     names = run.option("nodes").split(",")
+    if unknown := unknown_names(run.groups, names):
+        raise InputError(f"No host is named exactly {', '.join(unknown)}")
     hosts = join_scope(run.groups, names)
     prepare(run, hosts, names)
     apply(run)
