@@ -84,7 +84,7 @@ CAMPAIGNS = {
     "upgrade": Campaign(
         "A minor upgrade loses no write, resumes after kills and failures, and can be rolled back",
         [
-            Part(upgrades.rows, upgrades.MACHINES, {"1-3,11-12,21-22": 65}, upgrades.SETUP, upgrades.CPUS),
+            Part(upgrades.rows, upgrades.MACHINES, {"1-3,11-12,21-22": 65, "31-34": 25}, upgrades.SETUP, upgrades.CPUS),
             Part(previews.rows, previews.MACHINES, {"101-106": 15}, previews.SETUP, bundles=[previews.PREVIEW]),
         ],
     ),

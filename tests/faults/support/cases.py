@@ -11,11 +11,13 @@ from collections.abc import Sequence
 
 from lab import faults, inventory, nodes
 from lab.errors import LabError
-from tests.e2e.support import LOGS, Site
+from tests.e2e.support import LOGS, Site, extra_vars
 from tests.e2e.upgrading import Watched
 from tests.faults.support.steps import problem_of
 
 BACKUPS = "/var/backups/kubernetes"
+# The endings of the files that restore_cluster needs, by its options.
+BACKUP_FILES = {"snapshot": "db", "pki_archive": "pki.tar.gz"}
 ETCD_PKI = "/etc/kubernetes/pki/etcd"
 # For the member on the machine that runs it.
 ETCDCTL = (
@@ -81,6 +83,22 @@ def lose(site: Site, name: str) -> None:
     time.sleep(UNSEEN_SECONDS)
     nodes.recreate(site.settings, [name])
     inventory.write(site.settings, site.inventory)
+
+
+def fetch_backup(site: Site, planes: Sequence[str]) -> str:
+    """Take a backup, and fetch its files for restore_cluster."""
+    if problem := site.play("backup_etcd").problem():
+        return problem
+    for ending in BACKUP_FILES.values():
+        host, path = newest_backup(site, planes, ending)
+        site.save(site.work / f"backup.{ending}", host, f"cat {path}")
+    return ""
+
+
+def restore_cluster(site: Site, planes: Sequence[str]) -> str:
+    """Restore the backup that fetch_backup has fetched."""
+    files = (f"{option}={site.work}/backup.{ending}" for option, ending in BACKUP_FILES.items())
+    return problem_of(site.play("restore_cluster", *extra_vars(*files, f"confirm=lost-{','.join(planes)}")))
 
 
 def newest_backup(site: Site, hosts: Sequence[str], ending: str) -> tuple[str, str]:

@@ -8,12 +8,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from lab.releases import RELEASES
-from tests.e2e.support import Site, extra_vars
+from tests.e2e.support import Site
 from tests.e2e.upgrading import GENTLY
 from tests.faults.install.reset import CONFIRM, RESET
-from tests.faults.recovery.restore import CLUSTER
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import install, newest_backup, other_kubelets
+from tests.faults.support.cases import fetch_backup, install, other_kubelets, restore_cluster
 from tests.faults.support.numbered_steps import NumberedStep, Steps
 from tests.faults.support.steps import problem_of
 from tests.faults.upgrade.upgrades import UPGRADE
@@ -22,8 +21,6 @@ from tests.lanes import KUBE_VERSION
 MACHINES = ("lb1", "cp1", "cp2", "cp3", "w1")
 PLANES = MACHINES[1:4]
 PREVIEW = next(version for version in RELEASES if "-" in version)
-# The backup's files and their names on the controller.
-FILES = {"db": "snapshot.db", "pki.tar.gz": "pki.tar.gz"}
 KEPT, LOST = "before-the-backup", "after-the-upgrade"
 SETUP = (
     "1 load balancer, 3 control planes and 1 worker. Kubernetes cannot be downgraded, so the rollback restores a "
@@ -40,17 +37,10 @@ class PreviewCampaign:
         self.site.kubectl("create", "configmap", name)
 
     def begin(self) -> str:
-        return install(self.site) or self.back_up()
-
-    def back_up(self) -> str:
-        """Write an object, take a backup and fetch its files to the controller."""
-        self.write(KEPT)
-        if problem := self.site.play("backup_etcd").problem():
+        if problem := install(self.site):
             return problem
-        for ending, name in FILES.items():
-            host, path = newest_backup(self.site, PLANES, ending)
-            self.site.save(self.site.work / name, host, f"cat {path}")
-        return ""
+        self.write(KEPT)
+        return fetch_backup(self.site, PLANES)
 
     def upgrade(self) -> str:
         self.site.version = PREVIEW
@@ -68,13 +58,7 @@ class PreviewCampaign:
 
     def go_back(self) -> str:
         self.site.version = KUBE_VERSION
-        given = {
-            "snapshot": self.site.work / FILES["db"],
-            "pki_archive": self.site.work / FILES["pki.tar.gz"],
-            "confirm": f"lost-{','.join(PLANES)}",
-        }
-        words = extra_vars(*(f"{name}={value}" for name, value in given.items()))
-        problem = problem_of(self.site.play(CLUSTER, *words)) or other_kubelets(self.site, self.site.version)
+        problem = restore_cluster(self.site, PLANES) or other_kubelets(self.site, self.site.version)
         objects = self.site.kubectl("get", "configmap", "-o", "name") if not problem else ""
         if not problem and (KEPT not in objects or LOST in objects):
             problem = f"not the objects of the backup: {objects.split()}"

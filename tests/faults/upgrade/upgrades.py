@@ -16,20 +16,21 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from lab import faults
+from lab import faults, inventory, nodes
 from lab.errors import LabError
 from lab.releases import release
 from tests.e2e.support import Run, Site
 from tests.e2e.upgrading import GENTLY, state, watched
 from tests.e2e.workload import NAME, Workload
 from tests.faults.support import numbered_steps
-from tests.faults.support.cases import observed
+from tests.faults.support.cases import fetch_backup, observed, other_kubelets, restore_cluster
 from tests.faults.support.killing import Point, kill_at
 from tests.faults.support.numbered_steps import NumberedStep, Steps
-from tests.faults.support.steps import StepAction, outcome
+from tests.faults.support.steps import StepAction, outcome, problem_of
 from tests.lanes import KUBE_VERSION, KUBE_VERSION_BEFORE
 
 MACHINES = ("lb1", "lb2", "cp1", "cp2", "cp3", "w1", "w2")
+PLANES = MACHINES[2:5]
 # A per-machine limit, so that a starting control plane does not slow down the ones that are serving.
 CPUS = 1.0
 UPGRADE = "playbooks/upgrade.yml"
@@ -208,6 +209,28 @@ class UpgradeCampaign:
         workload.start(IMAGE)
         return "; ".join(wrong)
 
+    def lose_control_planes(self) -> str:
+        """Back up the previous version, and upgrade all nodes but the last worker."""
+        if problem := fetch_backup(self.site, PLANES):
+            return problem
+        self.site.version = KUBE_VERSION
+        if problem := self.run("-e", "roll_until=w1").problem():
+            return problem
+        nodes.recreate(self.site.settings, PLANES)
+        inventory.write(self.site.settings, self.site.inventory)
+        return ""
+
+    def restore(self) -> str:
+        self.site.version = KUBE_VERSION
+        problem = restore_cluster(self.site, PLANES)
+        kubelet = self.site.on("w2", "kubelet", "--version")
+        return problem or ("" if kubelet.endswith(KUBE_VERSION_BEFORE) else f"the restore installed {kubelet} on w2")
+
+    def finish(self) -> str:
+        self.site.version = KUBE_VERSION
+        problem = problem_of(self.run()) or other_kubelets(self.site, KUBE_VERSION)
+        return problem or problem_of(self.site.play("site.yml"))
+
     def groups(self) -> dict[int, Steps]:
         install = (f"`site` installs {KUBE_VERSION_BEFORE}", self.build)
         kills = [partial(self.kill, point) for point in POINTS]
@@ -221,6 +244,12 @@ class UpgradeCampaign:
             1: [install, (f"idle for {REST:.0f} s", self.rest), ("`upgrade`, and a second run", self.whole)],
             11: [install, (f"`upgrade` is killed {len(kills)} times", partial(self.disturbed, "killed", kills))],
             21: [install, (stopped, partial(self.disturbed, "stopped", stops))],
+            31: [
+                install,
+                ("all control planes are lost before `upgrade` reaches the last worker", self.lose_control_planes),
+                ("`restore_cluster` from a backup of the previous version leaves that worker alone", self.restore),
+                ("`upgrade` finishes, and `site` passes", self.finish),
+            ],
         }
 
     def wait_ready(self, node: str) -> None:
