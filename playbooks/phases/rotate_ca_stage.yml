@@ -80,6 +80,11 @@
       ansible.builtin.include_tasks: ../tasks/service/leave.yml
       when: __is_serving
 
+    # An interrupted run may have stopped only some of its static pods.
+    - name: Control plane nodes | Point the Ansible host's kubeconfig at another control plane node
+      ansible.builtin.import_tasks: ../tasks/service/release_kubeconfig.yml
+      when: not (__is_serving or __rotation.plan.outage) and __cluster.local_proxy_url is truthy
+
     - name: Control plane nodes | Replace the files, and restart the static pods
       quorum.kubeadm.ca_rotation_host:
         step: apply

@@ -233,6 +233,8 @@ class Machine(Files):
         assert argv[0] in ("systemctl", "journalctl"), f"the model has no command {argv}"
         if "restart" in argv and any(word.startswith("kubelet") for word in argv):
             self.restart_kubelet()
+        if argv[1:] == ["is-active", "haproxy.service"] and not self.balancer:
+            return Result(3, "inactive", "")
         return Result(0, "", "")
 
     def write(self, path: str, text: str, mode: int = 0o600) -> None:

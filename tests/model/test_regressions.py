@@ -96,6 +96,13 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
         *stopped("rotate-key", "lb1: enable cp1"),
         Play("remove_node", nodes="cp3"),
     ),
+    "ca-expires-while-a-haproxy-is-stopped": (*stopped("remove-balancer", "lb1: stop HAProxy"), Age(3700)),
+    "kubeconfig-uses-a-half-stopped-control-plane": (
+        TOPOLOGIES["proxies"],
+        *stopped("extend-ca", "cp2: stop kube-scheduler"),
+        PowerOff("cp1"),
+        Play("site"),
+    ),
     "target-of-a-drill-is-lost": (*UNFINISHED["drill"], PowerOff("w1")),
     "removed-balancer-returns": (PowerOff("lb1"), Play("remove_node", nodes="lb1"), PowerOn("lb1"), Unlist("lb1")),
     "only-balancer-dies-during-ca-rotation": (*ONE_BALANCER, *UNFINISHED["ca-rotation"], Destroy("lb1")),

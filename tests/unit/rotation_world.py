@@ -111,7 +111,7 @@ class Machine(Host):
         file.chmod(mode)
 
     def run(self, argv, timeout=60.0):
-        if argv[0] != "systemctl" or len(argv) < 3:
+        if argv[0] != "systemctl" or len(argv) < 3 or argv[1] == "is-active":
             return Result(0, "", "")
         self.started.append(argv[2])
         fails, self.failing = argv[2] in self.failing, self.failing - {argv[2]}

@@ -38,6 +38,7 @@ class RotationMachine(Machine):
     marker: str = ""
     stopped: bool = False  # an interrupted run has moved static pod manifests aside
     is_fenced: bool = False  # only the operation that has done so may start them
+    haproxy_stopped: bool = False
     pod_tokens: Mapping[str, str] = field(default_factory=dict)
     has_audit_log: bool = False
     clients: Sequence[Mapping[str, str]] = ()

@@ -225,6 +225,9 @@ class _Planner:
         for name in self.skipped:
             step = NextStep("When it is back, run ", self.inventory.command(rotate_mode=EXTEND))
             yield warning(name, CHECK, "it is down or has not joined, so it keeps its previous CA", step)
+        for name in (machine.name for machine in self.machines if machine.haproxy_stopped):
+            step = NextStep("Afterwards, run ", Playbook("repair_node", nodes=name))
+            yield warning(name, CHECK, "its HAProxy is stopped, so this run only updates its files", step)
         yield from checks.check_connections(facts)
         yield from checks.check_keys(facts, self.subjects)
         yield from () if self.outage else checks.check_manifests(facts)
@@ -395,7 +398,7 @@ class _Planner:
             "holders": sorted(holders) if self.stages else [],
             "skipped": self.skipped,
             "api_host": facts.api_host,
-            "balancers": [machine.name for machine in facts.having(LOAD_BALANCER)],
+            "balancers": [machine.name for machine in facts.having(LOAD_BALANCER) if not machine.haproxy_stopped],
             "outage": self.outage,
             "emergency": is_emergency,
             "down": down_by_pass,

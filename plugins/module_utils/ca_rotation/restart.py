@@ -32,7 +32,7 @@ SIGNING_FLAG = "cluster-signing-cert-file"
 SAVED_FILES = f"{SAVED_MANIFESTS}/certificates.json"
 # Prometheus and Alertmanager read their files for every connection, and Thanos reads its CA once.
 COMMANDS = {
-    LOAD_BALANCER: ("reload", "haproxy.service"),
+    LOAD_BALANCER: ("try-reload-or-restart", "haproxy.service"),
     MONITOR: ("try-restart", "quorum-kubeadm-thanos-*.service"),
     ETCD: ("restart", "etcd.service"),
 }

@@ -13,7 +13,7 @@ from typing import Any
 
 from ..certificates.inventory import CONTROLLER_MANAGER, FORMER_CAS, ROTATION_RECORD
 from ..common import pem
-from ..common.machine_roles import CONTROL_PLANE
+from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER
 from ..common.polling import wait
 from ..common.urls import https_url
 from ..common.x509 import expiry_of, is_issued_by
@@ -97,6 +97,7 @@ class RotationHost:
             "marker": (read_marker(self.host) or {}).get("action", ""),
             "stopped": bool(self.pods.saved_manifests()),
             "is_fenced": is_fenced(self.host),
+            "haproxy_stopped": LOAD_BALANCER in self._roles and self._is_stopped("haproxy.service"),
             "pod_tokens": usage.pod_tokens(self.host),
             "leak_group": self.files.leak_group(),
             "has_audit_log": bool(audit_log),
@@ -108,6 +109,9 @@ class RotationHost:
             except KubeadmError as exc:
                 facts["cluster"] = {"problem": f"{exc.what}: {exc.found}"}
         return facts
+
+    def _is_stopped(self, unit: str) -> bool:
+        return self.host.run(["systemctl", "is-active", unit]).out.strip() in ("inactive", "failed")
 
     def _custom_flags(self) -> list[str]:
         def real(path: str) -> str:

@@ -120,6 +120,8 @@ def _restart_control_planes(run: Run, plan: Plan, keyring: Plan, name: str) -> N
         turn = Maintenance(run, host.machine.name, stops, balancers=plan["balancers"])
         if is_serving:
             turn.leave()
+        elif not plan["outage"]:
+            turn.release_kubeconfig()
         host.enter(keyring, plan["stages"][name], CONTROL_PLANE)
         turn.give_back()
     run.world.starts_in_parallel = False
