@@ -156,7 +156,7 @@ class Operator:
     runs_left: int
     # What the runs in the current state have printed, the latest first, with the ranks.
     printed: list[tuple[Way, int]] = field(default_factory=list)
-    # The operator does not repeat a way while the cluster looks the same.
+    # The operator does not repeat a way while the cluster looks the same, and no other playbook has finished.
     tried: set[tuple[object, Way]] = field(default_factory=set)
     # The playbooks that have failed halfway, each with what verify has reported afterwards.
     failed: set[tuple[str, str]] = field(default_factory=set)
@@ -177,7 +177,7 @@ class Operator:
             if not problems:
                 return self.runs_left >= 0
             self.log.append(f"verify: {'; '.join(problems)[:400]}")
-            state = verified.message, observe(self.world), self.world.inventory
+            state = verified.message, observe(self.world), self.world.inventory, len(self.finished)
             untried = (way for way in self._ways(verified) if (state, way) not in self.tried)
             way = next((way for way in untried if not self._would_fail_again(way, verified)), None)
             if way is None or self.runs_left < 0 or len(self.tried) >= MAX_TRIES:

@@ -103,6 +103,15 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
         PowerOff("cp1"),
         Play("site"),
     ),
+    "restore-cluster-resumes-during-endpoint-switch": (
+        *UNFINISHED["endpoint-switch"],
+        *stopped("restore-cluster", "cp3: kubeadm adds the learner"),
+    ),
+    "encryption-is-enabled-during-an-upgrade": (
+        Create(encrypted=False),
+        *stopped("upgrade", "lb1: drain cp2"),
+        *stopped("enable-encryption", "lb1: enable cp2"),
+    ),
     "target-of-a-drill-is-lost": (*UNFINISHED["drill"], PowerOff("w1")),
     "removed-balancer-returns": (PowerOff("lb1"), Play("remove_node", nodes="lb1"), PowerOn("lb1"), Unlist("lb1")),
     "only-balancer-dies-during-ca-rotation": (*ONE_BALANCER, *UNFINISHED["ca-rotation"], Destroy("lb1")),

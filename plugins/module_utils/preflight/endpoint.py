@@ -116,7 +116,8 @@ def previous_endpoint(context: PreflightContext) -> Iterator[Finding]:
     retire = OLD_ENDPOINT.command()
     found = f"the previous API endpoint {change.abandoned} has not been retired"
     yield warning("", "endpoint", found, NextStep("When no client needs it: ", retire))
-    second = context.plan.second_endpoint.get("vip")
+    # A restore has given the first control plane no such certificate either, and must be able to resume.
+    second = "" if context.inputs.rules.restore_ca else context.plan.second_endpoint.get("vip")
     stored = [node.settings.running.cluster for _host, node in context.joined_control_planes() if node.settings]
     names = [mapping(cluster.get("apiServer")).get("certSANs") or () for cluster in stored if cluster]
     if second and names and second not in names[0] and JOIN_CONTROL_PLANE in context.plan.hosts.values():

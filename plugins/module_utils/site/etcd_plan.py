@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 
 from ..cluster.facts import NodeInfo
 from ..cluster.inputs import HostInputs, SiteInputs
-from ..common.findings import Finding, fatal
+from ..common.findings import Finding, fatal, warning
 from ..common.host_choice import best_host
 from ..common.machine_roles import CONTROL_PLANE, ETCD
 from ..common.next_steps import THEN_RERUN, NextStep, Playbook
@@ -230,13 +230,23 @@ def _busy_hosts(nodes: Mapping[str, NodeInfo], resumes: Iterable[str]) -> tuple[
     return tuple(sorted({*resumes, *(name for name, node in nodes.items() if node.kubernetes.busy)}))
 
 
+def _abandoned_joins(hosts: Sequence[HostInputs], status: EtcdStatus | None) -> list[Finding]:
+    """Members that never started, and whose machine has left the inventory. No later join would remove them."""
+    if status is None or not all(host.node_ip for host in hosts):
+        return []
+    listed = {peer_url(host.node_ip) for host in hosts}
+    members = (member for member in status.members if not member.started and listed.isdisjoint(member.peer_urls))
+    found = "the etcd member at {} never started, and its machine is not in the inventory"
+    step = "Nothing: this run removes the member, unless its join is still running"
+    return [warning("", "etcd", found.format(", ".join(member.peer_urls)), step) for member in members]
+
+
 def plan_stacked_etcd(
-    inputs: SiteInputs, nodes: Mapping[str, NodeInfo], cleanup_host: str, resumes: Iterable[str]
+    inputs: SiteInputs, nodes: Mapping[str, NodeInfo], seed: str, resumes: Iterable[str], *, joins: bool
 ) -> SiteEtcdPlan:
     """etcd on the control planes, where kubeadm manages its members.
 
-    cleanup_host: cleans up after interrupted joins, "" if no control plane joins. resumes: control planes whose
-    join is resumed.
+    seed: a running control plane, or "". resumes: control planes whose join is resumed. joins: whether any joins.
     """
     _name, status = best_status(inputs, nodes, CONTROL_PLANE)
     findings = [
@@ -250,12 +260,14 @@ def plan_stacked_etcd(
     ]
     findings += split_findings({name: nodes[name].etcd for name in inputs.names(CONTROL_PLANE) if name in nodes})
     unfinished = status.unfinished if status else ()
+    abandoned = _abandoned_joins(inputs.members(CONTROL_PLANE), status) if seed in nodes else []
+    findings += abandoned
     return SiteEtcdPlan(
         members=tuple(
             client_url(host.node_ip) for host in inputs.members(CONTROL_PLANE) if _is_voter(status, host.node_ip)
         ),
         unfinished=unfinished,
-        cleanup_host=cleanup_host if unfinished else "",
+        cleanup_host=seed if abandoned or (unfinished and joins) else "",
         joining=_busy_hosts(nodes, resumes),
         findings=tuple(findings),
     )
@@ -302,6 +314,8 @@ def plan_external_etcd(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], can_bo
     lost = sorted(name for name in leaving if name not in nodes)
     reader = _reader(inputs, nodes, reader)
     unfinished = status.unfinished if status else ()
+    abandoned = _abandoned_joins(inputs.members(ETCD), status) if reader else []
+    findings += abandoned
     if leaving and not reader:
         step = NextStep("Start etcd on a machine that stays, ", THEN_RERUN)
         findings.append(fatal("", "etcd-remove", "etcd responds on no remaining machine", step))
@@ -311,7 +325,7 @@ def plan_external_etcd(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], can_bo
         ca_host=ca_host,
         reader=reader,
         unfinished=unfinished,
-        cleanup_host=reader if unfinished and JOIN in actions.values() else "",
+        cleanup_host=reader if abandoned or (unfinished and JOIN in actions.values()) else "",
         joining=_busy_hosts(nodes, joining),
         leave=_in_order(reachable_leaving, inputs, status),
         lost={name: peer_url(inputs.hosts[name].node_ip) for name in lost},

@@ -300,8 +300,8 @@ def _resumes_join(action: str, node: NodeInfo) -> bool:
 
 def _plan_etcd(inputs: SiteInputs, nodes: Mapping[str, NodeInfo], plan: SitePlan, evidence: Evidence) -> SiteEtcdPlan:
     if topology_of(inputs) != EXTERNAL:
-        cleanup_host = plan.seed if plan.state == EXISTING and JOIN_CONTROL_PLANE in plan.hosts.values() else ""
-        return plan_stacked_etcd(inputs, nodes, cleanup_host, plan.resumes)
+        seed = plan.seed if plan.state == EXISTING else ""
+        return plan_stacked_etcd(inputs, nodes, seed, plan.resumes, joins=JOIN_CONTROL_PLANE in plan.hosts.values())
     if not plan.seed:
         # The plan is refused.
         return SiteEtcdPlan(EXTERNAL, {host.name: KEEP for host in inputs.members(ETCD) if host.name in nodes})

@@ -402,13 +402,14 @@ def test_fault_3_what_a_join_of_stacked_etcd_left_is_swept_before_the_next_one()
     assert plan.groups() == {"cp1": ["kube_site_etcd_sweep"]}
 
 
-def test_nothing_is_swept_when_nobody_joins_or_nothing_is_left() -> None:
+@pytest.mark.parametrize(("url", "cleanup_host"), [("https://10.0.0.23:2380", ""), ("https://10.0.0.99:2380", "cp1")])
+def test_if_nobody_joins_only_a_member_outside_the_inventory_is_swept(url: str, cleanup_host: str) -> None:
     assert plan_of(stacked_with()).cleanup_host == ""
-    world = stacked_with({"id": "9", "name": "", "peer_urls": ["https://x"]})
+    world = stacked_with({"id": "9", "name": "", "peer_urls": [url]})
     world.node_of("cp3")
     world.answers("10.0.0.21", "10.0.0.22", "10.0.0.23", "10.0.0.100")
     plan = plan_of(world)
-    assert (plan.unfinished, plan.cleanup_host) == (("https://x",), "")
+    assert (plan.unfinished, plan.cleanup_host) == ((url,), cleanup_host)
 
 
 def test_a_control_plane_whose_join_goes_on_is_not_swept() -> None:
