@@ -123,6 +123,11 @@ class ReloadHaproxy(Action):
 
 
 @dataclass(frozen=True)
+class Uncordon(Action):
+    host: str
+
+
+@dataclass(frozen=True)
 class Elect(Action):
     """The host's etcd member becomes the leader."""
 

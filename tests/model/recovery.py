@@ -88,18 +88,26 @@ def _inventory_edit(action: NextAction) -> Action | None:
     return None
 
 
+def _command(world: World, shell: next_steps.Shell) -> Action | next_steps.Manual | None:
+    if shell.command == RELOAD_HAPROXY:
+        return actions.ReloadHaproxy(shell.host)
+    if shell.command.startswith("kubectl uncordon "):
+        return actions.Uncordon(shell.command.split()[-1])
+    if shell == DISABLE_KEEPALIVED:
+        holder = world.vip_holder(world.inventory.variables[VIP_VARIABLE])
+        return actions.PowerOff(holder.name) if holder and holder.name not in world.inventory.hosts else None
+    return next_steps.Manual("repair")
+
+
 def _translate(world: World, action: NextAction, last: Play) -> Action | next_steps.Manual | None:
     """None if the operator cannot do this in the model."""
     if isinstance(action, next_steps.Playbook):
         return None if action.check else _filled_in(world, Play(action.name).with_options(**action.options))
     if isinstance(action, next_steps.Rerun):
         return _filled_in(world, last.with_options(**action.options))
-    if isinstance(action, next_steps.Shell) and action.command == RELOAD_HAPROXY:
-        return actions.ReloadHaproxy(action.host)
-    if action == DISABLE_KEEPALIVED:
-        holder = world.vip_holder(world.inventory.variables[VIP_VARIABLE])
-        return actions.PowerOff(holder.name) if holder and holder.name not in world.inventory.hosts else None
-    if isinstance(action, (next_steps.Manual, next_steps.Shell, next_steps.Wait)):
+    if isinstance(action, next_steps.Shell):
+        return _command(world, action)
+    if isinstance(action, (next_steps.Manual, next_steps.Wait)):
         return next_steps.Manual("repair")
     return _inventory_edit(action)
 
@@ -223,6 +231,8 @@ class Operator:
         if isinstance(action, Play):
             self.runs_left -= bool(outcome.steps)
             if outcome.status == PASSED and outcome.steps:
+                if action.playbook not in self.finished:
+                    self.failed.clear()
                 self.finished.add(action.playbook)
             if outcome.status == FAILED and outcome.steps and not outcome.has_finished:
                 self.failed.add((action.playbook, apply(self.world, VERIFY).message))

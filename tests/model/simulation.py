@@ -192,6 +192,16 @@ def _power_on(before: World, world: World, name: str) -> None:
         invariants.check_fences(invariants.stopped_fenced_members(before), world, "the boot service")
 
 
+def _repair(world: World, action: actions.RepairApi | actions.ReloadHaproxy | actions.Uncordon) -> None:
+    machine = world.machines[action.host]
+    if isinstance(action, actions.RepairApi):
+        machine.api_crashes = False
+    elif isinstance(action, actions.ReloadHaproxy):
+        machine.balancer = machine.balancer and replace(machine.balancer, drained=frozenset())
+    elif world.ready_apis:
+        world.update_node(action.host, "uncordon", is_cordoned=False)
+
+
 def _happen(before: World, action: Action) -> Outcome:
     world = before.copy()
     if isinstance(action, (actions.PowerOff, actions.Destroy)):
@@ -201,11 +211,8 @@ def _happen(before: World, action: Action) -> Outcome:
         _power_on(before, world, action.host)
     elif isinstance(action, actions.Wipe):
         world.machines[action.host] = Machine(world, action.host)
-    elif isinstance(action, actions.RepairApi):
-        world.machines[action.host].api_crashes = False
-    elif isinstance(action, actions.ReloadHaproxy):
-        machine = world.machines[action.host]
-        machine.balancer = machine.balancer and replace(machine.balancer, drained=frozenset())
+    elif isinstance(action, (actions.RepairApi, actions.ReloadHaproxy, actions.Uncordon)):
+        _repair(world, action)
     elif isinstance(action, actions.Elect):
         world.leader = action.host
     elif isinstance(action, actions.Age):

@@ -112,6 +112,18 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
         *stopped("upgrade", "lb1: drain cp2"),
         *stopped("enable-encryption", "lb1: enable cp2"),
     ),
+    "quorum-is-lost-during-maintenance": (
+        TOPOLOGIES["proxies"],
+        *stopped("maintain", "cp3: cordon"),
+        Destroy("cp1"),
+        *_in_turn("replace-wiped-control-plane"),
+    ),
+    "certificates-expire-with-a-broken-flag": (*stopped("break-flags", "cp1: start kube-apiserver"), Age(400)),
+    "ca-expires-while-a-restore-stops-the-api": (
+        TOPOLOGIES["proxies"],
+        *stopped("restore", "cp1: stop kube-apiserver"),
+        Age(3700),
+    ),
     "target-of-a-drill-is-lost": (*UNFINISHED["drill"], PowerOff("w1")),
     "removed-balancer-returns": (PowerOff("lb1"), Play("remove_node", nodes="lb1"), PowerOn("lb1"), Unlist("lb1")),
     "only-balancer-dies-during-ca-rotation": (*ONE_BALANCER, *UNFINISHED["ca-rotation"], Destroy("lb1")),

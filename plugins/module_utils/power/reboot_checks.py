@@ -75,7 +75,9 @@ def interruptions(cluster: PoweredCluster) -> dict[str, str]:
     }
 
 
-def _repair_or_reboot(name: str) -> NextStep:
+def _repair_or_reboot(name: str, cluster: PoweredCluster) -> NextStep:
+    if cluster.api.problem:
+        return NextStep("Find the cause: ", Playbook("verify"))
     return NextStep("Repair it first", OR, ". To process it as it is, add ", Rerun(nodes=name))
 
 
@@ -93,7 +95,7 @@ def advice(cluster: PoweredCluster, roll: Roll) -> dict[tuple[str, str], str]:
             # A run that is refused continues with nothing, so it must not leave the operator waiting without a VIP.
             steps[name, "resume"] = NextStep("Run ", Shell("systemctl start keepalived", name), " there")
         elif machine.node and not machine.is_ready:
-            steps[name, "ready"] = _repair_or_reboot(name)
+            steps[name, "ready"] = _repair_or_reboot(name, cluster)
     return steps
 
 
@@ -110,7 +112,7 @@ def _condition(
         yield warning(name, "health", ailment(machine, cluster), "Nothing: you named it, so it goes first")
     elif problems := _host_problems(machine, cluster):
         level = fatal if name in rebooting or is_essential(cluster, machine) else warning
-        yield level(name, "health", ", ".join(problems), _repair_or_reboot(name))
+        yield level(name, "health", ", ".join(problems), _repair_or_reboot(name, cluster))
 
 
 def _other_run(machine: PoweredMachine, request: RebootRequest) -> Iterator[Finding]:
