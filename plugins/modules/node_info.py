@@ -68,8 +68,8 @@ node:
       that the kernel ignores once it forwards packets.
     - C(origin), whose software is on the host. C(marked_files) (those of this collection), C(tools) (traces of other
       tools, by name), C(names) (of this host in Kubernetes and etcd), C(served) (by load balancers of others),
-      C(haproxy) (C(local_port), C(serves_vip), C(backends) and C(ca_pem) of this collection's configuration, or null),
-      C(foreign_vips) (of a running keepalived that this collection has not configured),
+      C(haproxy) (C(local_port), C(serves_vip), C(vip), C(vip_port), C(backends) and C(ca_pem) of this collection's
+      configuration, or null), C(foreign_vips) (of a running keepalived that this collection has not configured),
       C(cni_files), C(held_packages). C(backups) (C(unencrypted) destinations), null if none are configured.
     - C(kernel) (features, sysctls, has_config, missing_options, missing_packages).
     - C(units) by name (active, enabled, main_pid, started_at).

@@ -75,6 +75,20 @@ def _units(machine: Machine) -> Result:
     return {name: {"active": "active"} for name in names}
 
 
+def _add_haproxy(node: Result, machine: Machine) -> None:
+    if machine.balancer:
+        node["listening"] = [{"port": 6443, "address": "0.0.0.0", "process": "haproxy"}]
+        held = [vip for vip in machine.balancer.vips if machine.world.vip_holder(vip) is machine]
+        node["addresses"] += [{"interface": "eth0", "address": vip, "prefix": 32, "family": 4} for vip in held]
+    if machine.proxy_backends:
+        node["origin"] = {"marked_files": [KUBELET_UNIT], "haproxy": read_haproxy(machine)}
+        node["listening"] = [{"port": local_proxy.PORT, "address": local_proxy.ADDRESS, "process": "haproxy"}]
+    if machine.balancer:
+        origin = node.get("origin") or {"marked_files": [KUBELET_UNIT]}
+        served = {"serves_vip": True, "vip": machine.balancer.vips[0], "vip_port": 6443}
+        node["origin"] = {**origin, "haproxy": {**(origin.get("haproxy") or {}), **served}}
+
+
 def node_info(
     machine: Machine, api_urls: Sequence[str] = (), desired: Result | None = None, replaced: str = ""
 ) -> Result:
@@ -91,13 +105,7 @@ def node_info(
     node["kubernetes"] = {**kubernetes, **(versions if machine.version else {}), "api": probes}
     node["time"]["epoch"] = world.now.timestamp()
     node |= {"units": _units(machine), "upgrade": upgrade}
-    if machine.balancer:
-        node["listening"] = [{"port": 6443, "address": "0.0.0.0", "process": "haproxy"}]
-        held = [vip for vip in machine.balancer.vips if world.vip_holder(vip) is machine]
-        node["addresses"] += [{"interface": "eth0", "address": vip, "prefix": 32, "family": 4} for vip in held]
-    if machine.proxy_backends:
-        node["origin"] = {"marked_files": [KUBELET_UNIT], "haproxy": read_haproxy(machine)}
-        node["listening"] = [{"port": local_proxy.PORT, "address": local_proxy.ADDRESS, "process": "haproxy"}]
+    _add_haproxy(node, machine)
     if machine.is_running(ETCD):
         node["etcd"] = etcd_info(world, [machine.name])
     if desired:

@@ -124,6 +124,8 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
         *stopped("restore", "cp1: stop kube-apiserver"),
         Age(3700),
     ),
+    "removal-with-a-changed-vip": (OPERATIONS["change-endpoint"][0], *_in_turn("remove-control-plane")),
+    "only-record-of-an-endpoint-change-is-lost": (*stopped("change-endpoint", "cp1: record switching"), Destroy("cp1")),
     "target-of-a-drill-is-lost": (*UNFINISHED["drill"], PowerOff("w1")),
     "removed-balancer-returns": (PowerOff("lb1"), Play("remove_node", nodes="lb1"), PowerOn("lb1"), Unlist("lb1")),
     "only-balancer-dies-during-ca-rotation": (*ONE_BALANCER, *UNFINISHED["ca-rotation"], Destroy("lb1")),

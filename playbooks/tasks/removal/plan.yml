@@ -69,6 +69,7 @@
       local_proxies: "{{ __cluster.local_proxies }}"
       vip: "{{ kube_vip }}"
       vip_url: "{{ __cluster.vip_url }}"
+      local_proxy_url: "{{ __cluster.local_proxy_url }}"
       api_port: "{{ kube_api_bind_port }}"
       # Only a host that the user has set, which hostvars tells from the role's default. removal.yml replaces an automatic one.
       api_via: "{{ hostvars[inventory_hostname].kube_api_via | default(omit) }}"

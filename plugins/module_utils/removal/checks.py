@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 
 from ..cluster import foreign_vip
 from ..cluster.endpoint_host import MOVE_ENDPOINT
-from ..cluster.facts import NodeInfo
+from ..cluster.facts import NodeInfo, endpoint_change
 from ..cluster.identity import CHECK, check_identity
 from ..cluster.inputs import GROUP_NAMES
 from ..common.findings import FATAL, WARNING, Finding, fatal, warning
@@ -23,6 +23,10 @@ from ..etcd.quorum import quorum, tolerance
 from ..etcd.split_findings import split_findings
 from .machines import ALIVE, DEAD, GONE, POWER_OFF, STAYING, UNCLEAR, HostStatus, MachineToRemove
 from .request import RemovalRequest, etcd_reader, joins_first, plan_etcd_removal, reachable_hosts
+from .steps import balancers_to_configure
+
+# The field of HaproxyConfig for each variable.
+ENDPOINT_SETTINGS = {"kube_vip": "vip", "kube_api_port": "vip_port", "kube_local_proxy_port": "local_port"}
 
 AGAIN = THEN_RERUN
 ADD = Playbook("add_nodes", nodes="NAME")
@@ -346,6 +350,22 @@ def _foreign_vip(request: RemovalRequest) -> Iterator[Finding]:
     yield from foreign_vip.check_removal(cluster.foreign_balancers, leaving, cluster.hosts_with(LOAD_BALANCER), planes)
 
 
+def _changed_endpoint(request: RemovalRequest) -> Iterator[Finding]:
+    """The remaining load balancers get the inventory's endpoint, and would stop serving the one that is in use."""
+    hosts = request.cluster.hosts.values()
+    if not balancers_to_configure(request) or endpoint_change(host.facts for host in hosts if host.facts):
+        return
+    configs = [host.facts.origin.haproxy for host in hosts if host.facts and LOAD_BALANCER in host.roles]
+    for variable, setting in ENDPOINT_SETTINGS.items():
+        wanted = getattr(request.cluster.wanted_endpoint, setting)
+        served = sorted(filter(None, (getattr(config, setting) for config in configs)))
+        if wanted and served and wanted not in served:
+            found = f"{variable} is {wanted}, but the load balancers serve {served[0]}, which the removal would end"
+            revert = SetVariable(variable, served[0]).saying(f"Set {variable} to {served[0]}")
+            step = NextStep(revert, ", ", THEN_RERUN, ". Afterwards, change_endpoint can change it")
+            yield fatal("", "endpoint", found, step)
+
+
 CHECKS: tuple[Callable[[RemovalRequest], Iterator[Finding]], ...] = (
     _names,
     _replacement,
@@ -359,6 +379,7 @@ CHECKS: tuple[Callable[[RemovalRequest], Iterator[Finding]], ...] = (
     _dead_balancers,
     _route_for_join,
     _foreign_vip,
+    _changed_endpoint,
     _split_brain,
     _etcd,
     _workers,

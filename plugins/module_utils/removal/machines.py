@@ -15,6 +15,7 @@ from ..common.machine_roles import CONTROL_PLANE, ETCD, LOAD_BALANCER, WORKER
 from ..common.next_steps import NextStep, Rerun
 from ..etcd.cluster_status import EtcdStatus, peer_url
 from ..etcd.quorum import Cluster, Member
+from ..host.software_origin import HaproxyConfig
 from ..host.stopped_pods import HOLD
 from ..kube.node_heartbeat import is_served
 from ..site import evidence
@@ -129,6 +130,8 @@ class ClusterFacts:
     # The control plane whose name or address is the API endpoint, or "".
     endpoint_host: str = ""
     has_local_proxies: bool = False
+    # The inventory's VIP and ports, with which the remaining load balancers are configured.
+    wanted_endpoint: HaproxyConfig = field(default_factory=HaproxyConfig)
 
     @property
     def has_external_etcd(self) -> bool:

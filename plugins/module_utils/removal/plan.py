@@ -12,10 +12,12 @@ from typing import Any
 from ..cluster.endpoint_host import endpoint_host, resolved_on
 from ..cluster.facts import NodeInfo, parse_node_info
 from ..cluster.foreign_vip import foreign_balancers
+from ..common.addresses import is_address, parse_address
 from ..common.cluster_result import ClusterResult
 from ..common.findings import FATAL, Finding
 from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER, key_of
 from ..etcd.membership_plan import MembershipPlan
+from ..host.software_origin import HaproxyConfig
 from ..kube.drain_findings import blocked
 from ..kube.workloads import takes_pods
 from ..site import evidence
@@ -62,6 +64,8 @@ class RemovalInputs:
     confirm_local_volumes: bool = False
     replace_working: bool = False
     has_local_proxies: bool = False
+    vip_port: int = 0
+    local_proxy_port: int = 0
 
 
 @dataclass(frozen=True)
@@ -183,6 +187,7 @@ def parse_cluster(inputs: RemovalInputs) -> ClusterFacts:
     # Only without load balancers can the endpoint be a control plane's own address.
     planes = () if inputs.groups.get(LOAD_BALANCER) else inputs.groups.get(CONTROL_PLANE, ())
     addresses = {name: inputs.addresses.get(name, "") for name in planes}
+    vip = str(parse_address(inputs.vip)) if is_address(inputs.vip) else ""
     return ClusterFacts(
         hosts=hosts,
         nodes=_nodes(inputs.cluster),
@@ -194,6 +199,7 @@ def parse_cluster(inputs: RemovalInputs) -> ClusterFacts:
         foreign_balancers=tuple(foreign_balancers({node.name: node for node in facts}, inputs.vip)),
         endpoint_host=endpoint_host(inputs.vip, addresses, resolved_on(facts)),
         has_local_proxies=inputs.has_local_proxies,
+        wanted_endpoint=HaproxyConfig(inputs.local_proxy_port, vip=vip, vip_port=inputs.vip_port),
     )
 
 

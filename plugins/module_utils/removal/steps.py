@@ -199,7 +199,7 @@ def play_groups(request: RemovalRequest, turn: str, reader: str) -> list[dict[st
     joined = [request.replacement] if joins_first(request) else []
     put("through", *[*([reader] if reader else []), *reachable_hosts(request), *joined][:1])
     if not request.replacement:
-        put("rewrite", *_balancers_to_configure(request))
+        put("rewrite", *balancers_to_configure(request))
         put("outdated", *_outdated_control_planes(request))
     for group, names in (
         (VERIFY_GROUP, _hosts_to_verify(request)),
@@ -210,7 +210,7 @@ def play_groups(request: RemovalRequest, turn: str, reader: str) -> list[dict[st
     return [{"name": name, "groups": groups} for name, groups in found.items()]
 
 
-def _balancers_to_configure(request: RemovalRequest) -> list[str]:
+def balancers_to_configure(request: RemovalRequest) -> list[str]:
     """Load balancers whose configuration still lists a removed machine."""
     if not any(machine.is_control_plane or machine.is_load_balancer for machine in request.machines):
         return []

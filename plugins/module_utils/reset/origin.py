@@ -10,6 +10,7 @@ from typing import Any
 
 from ..common import pem
 from ..common.paths import HAPROXY_CA_FILE
+from ..endpoint import balancer
 from ..host.facts import read_held_packages, read_version_locks
 from ..host.host import Host
 from ..host.other_tools import RUNTIME_PACKAGES, TOOLS, UNFINISHED_ADOPTION
@@ -55,10 +56,12 @@ def read_haproxy(host: Host) -> dict[str, Any] | None:
     text = host.read_text(owned.UNIT_FILES[owned.HAPROXY]) or ""
     if not owned.is_marked(text):
         return None
-    local = LOCAL_FRONTEND.search(text)
+    local, endpoint = LOCAL_FRONTEND.search(text), balancer.read_served(host)
     return {
         "local_port": int(local[1]) if local else 0,
         "serves_vip": bool(VIP_FRONTEND.search(text)),
+        "vip": endpoint.get("vip", ""),
+        "vip_port": endpoint.get("port", 0),
         "backends": dict(BACKEND.findall(text)),
         "ca_pem": pem.only_certificates(host.read_text(HAPROXY_CA_FILE)),
     }

@@ -30,6 +30,7 @@ def _plan(run: Run, names: list[str], replacement: str) -> dict[str, Any]:
         local_proxies=run.layout.local_proxies,
         vip=run.variables[VIP_VARIABLE],
         vip_url=run.layout.vip_url,
+        local_proxy_url=run.layout.local_proxy_url,
         cluster=run.cluster_info(),
         confirm_even=run.option("remove_confirm_even", False),
         confirm_no_tolerance=run.option("remove_confirm_no_tolerance", False),

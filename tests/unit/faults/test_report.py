@@ -43,7 +43,7 @@ def test_a_section_has_each_step_on_one_line_and_names_those_without_a_result() 
     text = report.render({"upgrade": results(step(2, "fatal: [cp1]\nFAIL"), step(101, note="a | b"), step(1))})
     assert "| 1 | a step | 1.2.3 | 60 |  | passed |\n| 2 | a step | 1.2.3 | 60 |  | **fatal: [cp1] FAIL** |\n" in text
     assert "| 101 | a step | 1.2.3 | 60 | a / b | passed |" in text
-    assert "Not run yet: steps 3,11-12,21-22,102-106." in text
+    assert "Not run yet: steps 3,11-12,21-22,31-34,102-106." in text
 
 
 PASSED = results(*map(step, ALL), commit="abc")

@@ -183,7 +183,14 @@ def test_the_vip_the_proxy_and_the_backends_are_read_from_a_load_balancer(tmp_pa
     assert read_served(host) == {"vip": "192.0.2.100", "port": 8443, "vrid": 100, "interface": "eth0"}
     assert read_proxy_ports(host) == [7445]
     backends = {f"cp{number}": f"192.0.2.2{number}:6443" for number in (1, 2, 3)}
-    assert read_haproxy(host) == {"local_port": 7445, "serves_vip": True, "backends": backends, "ca_pem": ""}
+    assert read_haproxy(host) == {
+        "local_port": 7445,
+        "serves_vip": True,
+        "vip": "192.0.2.100",
+        "vip_port": 8443,
+        "backends": backends,
+        "ca_pem": "",
+    }
 
 
 def test_a_packet_filter_gets_other_machines_and_keeps_its_settings(tmp_path: Path) -> None:

@@ -19,6 +19,7 @@ Options:
     local_proxies: The nodes that run a local proxy.
     vip: The cluster's VIP, or empty.
     vip_url: URL of the API at `vip`, as in the result of `cluster_info`.
+    local_proxy_url: URL of the API at the local proxies, or empty.
     api_port: Port on which each API server listens.
     api_via: Host that runs the modules for the Kubernetes API.
     cluster: The result of `cluster_info` with `cluster_info#module:leases`.
@@ -104,6 +105,7 @@ SPEC: dict[str, Any] = {
     "local_proxies": {"type": "list", "elements": "str", "default": []},
     "vip": {"type": "str", "required": True},
     "vip_url": {"type": "str", "required": True},
+    "local_proxy_url": {"type": "str", "default": ""},
     "api_port": {"type": "int", "default": 6443},
     "api_via": {"type": "str", "default": "localhost"},
     "cluster": {"type": "dict", "default": {}},
@@ -163,6 +165,8 @@ def inputs_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Remova
         confirm_local_volumes=options["confirm_local_volumes"],
         replace_working=options["replace_working"],
         has_local_proxies=bool(options["local_proxies"]),
+        vip_port=vip_port if options["vip_url"] else 0,
+        local_proxy_port=endpoint_of(options["local_proxy_url"])[1] if options["local_proxy_url"] else 0,
     )
 
 

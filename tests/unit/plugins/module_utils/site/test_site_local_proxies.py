@@ -271,7 +271,14 @@ def test_the_facts_describe_what_the_role_writes(tmp_path: Path) -> None:
     (folder / "haproxy.cfg").write_text(role_template("kube_lb", "haproxy.cfg.j2", **given))
     (folder / "kube-ca.crt").write_text(CA)
     found = read_haproxy(Host(str(tmp_path)))
-    assert found == {"local_port": 7445, "serves_vip": False, "backends": {"cp1": "[fd00::21]:6443"}, "ca_pem": CA}
+    assert found == {
+        "local_port": 7445,
+        "serves_vip": False,
+        "vip": "",
+        "vip_port": 0,
+        "backends": {"cp1": "[fd00::21]:6443"},
+        "ca_pem": CA,
+    }
 
 
 def test_only_pods_in_the_nodes_network_use_the_proxy() -> None:
