@@ -16,7 +16,6 @@ from ..common.next_steps import THEN_RERUN, Manual, NextStep, Shell
 from ..common.paths import HAPROXY_CA_FILE, HAPROXY_DROP_IN, HAPROXY_SCRIPT
 from ..common.polling import wait
 from ..common.urls import split_endpoint
-from ..endpoint.balancer import HAPROXY
 from ..endpoint.cluster import ClusterEndpoint
 from ..endpoint.host import KUBERNETES, EndpointHost
 from ..endpoint.names import ADMIN_CONFS
@@ -25,6 +24,7 @@ from ..host.atomic_write import copy_file, make_folders, remove, write_file
 from ..host.file_cache import json_object
 from ..host.host import Host
 from ..host.kubeconfig_text import server_of
+from ..host.served_endpoints import HAPROXY
 from ..host.software_origin import ADOPTION
 from ..kube.client import KubeApi
 from .kubespray import HAPROXY_POD, PROXY_PODS

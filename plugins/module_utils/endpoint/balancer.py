@@ -1,45 +1,19 @@
 # Copyright: quorum.kubeadm contributors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read which endpoints a load balancer or a local proxy serves, and which clients are connected to them."""
+"""Read which clients are connected to a load balancer or a local proxy."""
 
 from __future__ import annotations
 
 import ipaddress
-import re
 import sys
 from collections.abc import Callable, Collection, Iterator
 from typing import Any
 
 from ..host.host import Host
 
-KEEPALIVED, HAPROXY = "/etc/keepalived/keepalived.conf", "/etc/haproxy/haproxy.cfg"
-MARK = "# Kept by quorum.kubeadm."
-_INSTANCE = re.compile(
-    r"^vrrp_instance kube_api \{.*?interface (\S+).*?virtual_router_id (\d+).*?virtual_ipaddress \{\s+([^/\s]+)",
-    re.MULTILINE | re.DOTALL,
-)
-_PORT = re.compile(r"^frontend kube_api(?:_vip)?\n\s+bind \S+:(\d+)", re.MULTILINE)
-_LOCAL_BINDS = re.compile(r"^frontend kube_api_local\n((?:\s+bind .*\n)+)", re.MULTILINE)
 ESTABLISHED, LISTENING = "01", "0A"
 SAMPLE_SECONDS = 0.5
-
-
-def read_served(host: Host) -> dict[str, Any]:
-    """The first endpoint in the files of the kube_lb role. Empty on a machine that it has not configured."""
-    keepalived, haproxy = (host.read_text(path) or "" for path in (KEEPALIVED, HAPROXY))
-    instance, port = _INSTANCE.search(keepalived), _PORT.search(haproxy)
-    if not (keepalived.startswith(MARK) and instance and port):
-        return {}
-    vip = str(ipaddress.ip_address(instance[3]))
-    return {"vip": vip, "port": int(port[1]), "vrid": int(instance[2]), "interface": instance[1]}
-
-
-def read_proxy_ports(host: Host) -> list[int]:
-    """The ports of this node's local proxy. It has two until the previous one is retired."""
-    text = host.read_text(HAPROXY) or ""
-    binds = _LOCAL_BINDS.search(text) if text.startswith(MARK) else None
-    return [int(port) for port in re.findall(r":(\d+)\n", binds[1])] if binds else []
 
 
 def _socket_address(text: str) -> tuple[str, int]:

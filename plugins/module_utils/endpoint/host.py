@@ -28,10 +28,10 @@ from ..host.host import Host
 from ..host.kubeconfig_text import server_of, with_server
 from ..host.kubernetes import parse_kubeconfig, read_endpoint_change
 from ..host.network_probes import resolve
+from ..host.served_endpoints import read_proxy_ports, read_served
 from ..kubeadm.kubelet import KubeletService
 from ..kubeadm.kubelet_lease import lease_problem
 from ..load_balancer.endpoint_record import RECORD
-from .balancer import read_proxy_ports, read_served
 from .names import ADMIN_CONFS, COMPONENT_CONFS, KUBELET_CONF, OTHER_CA, REACHED
 
 KUBERNETES = "/etc/kubernetes"

@@ -10,7 +10,7 @@ from typing import Any
 
 from ..common import pem
 from ..common.paths import HAPROXY_CA_FILE
-from ..endpoint import balancer
+from ..host import served_endpoints
 from ..host.facts import read_held_packages, read_version_locks
 from ..host.host import Host
 from ..host.other_tools import RUNTIME_PACKAGES, TOOLS, UNFINISHED_ADOPTION
@@ -56,7 +56,7 @@ def read_haproxy(host: Host) -> dict[str, Any] | None:
     text = host.read_text(owned.UNIT_FILES[owned.HAPROXY]) or ""
     if not owned.is_marked(text):
         return None
-    local, endpoint = LOCAL_FRONTEND.search(text), balancer.read_served(host)
+    local, endpoint = LOCAL_FRONTEND.search(text), served_endpoints.read_served(host)
     return {
         "local_port": int(local[1]) if local else 0,
         "serves_vip": bool(VIP_FRONTEND.search(text)),

@@ -13,9 +13,9 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots i
     KUBELET_CONF,
 )
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.x509 import names_of
-from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.balancer import HAPROXY
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import kubeconfig_text
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_endpoint_change
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.served_endpoints import HAPROXY
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer import local_proxy
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_record import RECORD

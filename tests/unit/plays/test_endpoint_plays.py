@@ -9,13 +9,13 @@ from itertools import groupby
 from pathlib import Path
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
-from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.balancer import (
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.served_endpoints import (
     HAPROXY,
     KEEPALIVED,
     read_proxy_ports,
     read_served,
 )
-from ansible_collections.quorum.kubeadm.plugins.module_utils.host.host import Host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.load_balancer.endpoint_change import (
     Endpoint,
     EndpointChange,

@@ -14,7 +14,6 @@ import pytest
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common import paths
 from ansible_collections.quorum.kubeadm.plugins.module_utils.drills.rollback import parse_armed
-from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.balancer import read_proxy_ports, read_served
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.host import EndpointHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import RefusedError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall import packet_filter_host
@@ -22,6 +21,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.detect imp
 from ansible_collections.quorum.kubeadm.plugins.module_utils.firewall.packet_filter import FORMAT, parse_filter, render
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host import package_transactions
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.kubernetes import read_endpoint_change
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.served_endpoints import read_proxy_ports, read_served
 from ansible_collections.quorum.kubeadm.plugins.module_utils.host.stopped_pods import is_fenced
 from ansible_collections.quorum.kubeadm.plugins.module_utils.interrupted.static_pods import recover, restore_files
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm import component_files

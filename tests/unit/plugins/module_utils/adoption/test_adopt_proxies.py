@@ -16,10 +16,10 @@ import pytest
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption import plan, proxy_host, record, report
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.kubespray import HAPROXY_POD, PROXY_PODS
 from ansible_collections.quorum.kubeadm.plugins.module_utils.adoption.survey import MANAGED
-from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.balancer import HAPROXY
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.cluster import CLUSTER_INFO, PROXY_CONFIG
 from ansible_collections.quorum.kubeadm.plugins.module_utils.endpoint.host import EndpointHost
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import CommandError, UnreachableError
+from ansible_collections.quorum.kubeadm.plugins.module_utils.host.served_endpoints import HAPROXY
 from tests.unit.doubles.api import FakeApi
 from tests.unit.hand_built import ADDRESSES, API, described
 from tests.unit.kubespray_node import ETC, KubesprayNode
