@@ -38,6 +38,7 @@ from .etcd_actions import (
 
 NEW_MEMBER = (BOOTSTRAP, JOIN)
 STACKED, EXTERNAL = "stacked", "external"
+SWEEP_GROUP = "kube_site_etcd_sweep"
 ETCD_ACTION_GROUPS = {
     BOOTSTRAP: "kube_site_etcd_bootstrap",
     JOIN: "kube_site_etcd_join",
@@ -119,7 +120,7 @@ class SiteEtcdPlan:
             found[name].append("kube_site_etcd_lost")
             found.setdefault(self.reader, []).append("kube_site_etcd_forget")
         if self.cleanup_host:
-            found.setdefault(self.cleanup_host, []).append("kube_site_etcd_sweep")
+            found.setdefault(self.cleanup_host, []).append(SWEEP_GROUP)
         return {name: groups for name, groups in found.items() if groups}
 
 

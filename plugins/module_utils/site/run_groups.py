@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from .etcd_actions import BOOTSTRAP, JOIN, LEAVE
+from .etcd_plan import SWEEP_GROUP
 from .node_actions import INIT, JOIN_CONTROL_PLANE, JOIN_WORKER
 from .plan import JOINING, UNREACHABLE
 
@@ -78,4 +79,5 @@ def _sharing_host(fetch: set[str], planes: set[str]) -> set[str]:
 def is_changed(name: str, plan: Mapping[str, Any], results: Iterable[Mapping[str, Any]]) -> bool:
     """results: the results of the tasks that prepare the host, if they ran."""
     joined = name in plan["joined"] or name in plan["etcd_outdated"] or plan["etcd"].get(name) in ETCD_CHANGES
-    return joined or any(result.get("changed") for result in results)
+    cleans_up = SWEEP_GROUP in plan.get("etcd_groups", {}).get(name, ())
+    return joined or cleans_up or any(result.get("changed") for result in results)

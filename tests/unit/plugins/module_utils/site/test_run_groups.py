@@ -116,7 +116,12 @@ def test_machines_of_an_external_etcd() -> None:
     assert not found["etcd_keep"] & found["begin"], "no kubelet runs there"
 
 
-PLAN = {"joined": ["w3"], "etcd_outdated": ["cp1"], "etcd": {"etcd1": "join", "etcd2": "keep"}}
+PLAN = {
+    "joined": ["w3"],
+    "etcd_outdated": ["cp1"],
+    "etcd": {"etcd1": "join", "etcd2": "keep"},
+    "etcd_groups": {"cp2": ["kube_site_etcd_sweep"]},
+}
 
 
 @pytest.mark.parametrize(
@@ -124,6 +129,7 @@ PLAN = {"joined": ["w3"], "etcd_outdated": ["cp1"], "etcd": {"etcd1": "join", "e
     [
         ("w3", [], True),
         ("cp1", [], True),
+        ("cp2", [], True),
         ("etcd1", [], True),
         ("etcd2", [], False),
         ("w1", [{"changed": False}, {"changed": True}], True),
