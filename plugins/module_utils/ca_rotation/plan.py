@@ -226,8 +226,8 @@ class _Planner:
             step = NextStep("When it is back, run ", self.inventory.command(rotate_mode=EXTEND))
             yield warning(name, CHECK, "it is down or has not joined, so it keeps its previous CA", step)
         for name in (machine.name for machine in self.machines if machine.haproxy_stopped):
-            step = NextStep("Afterwards, run ", Playbook("repair_node", nodes=name))
-            yield warning(name, CHECK, "its HAProxy is stopped, so this run only updates its files", step)
+            step = NextStep("Repair it: ", Playbook("repair_node", nodes=name))
+            yield warning(name, CHECK, "its HAProxy is stopped", step)
         yield from checks.check_connections(facts)
         yield from checks.check_keys(facts, self.subjects)
         yield from () if self.outage else checks.check_manifests(facts)
