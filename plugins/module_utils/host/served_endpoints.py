@@ -5,10 +5,10 @@
 
 from __future__ import annotations
 
-import ipaddress
 import re
 from typing import Any
 
+from ..common.addresses import is_address, parse_address
 from .host import Host
 
 KEEPALIVED, HAPROXY = "/etc/keepalived/keepalived.conf", "/etc/haproxy/haproxy.cfg"
@@ -25,9 +25,9 @@ def read_served(host: Host) -> dict[str, Any]:
     """The first endpoint in the files of the kube_lb role. Empty on a machine that it has not configured."""
     keepalived, haproxy = (host.read_text(path) or "" for path in (KEEPALIVED, HAPROXY))
     instance, port = _INSTANCE.search(keepalived), _PORT.search(haproxy)
-    if not (keepalived.startswith(MARK) and instance and port):
+    if not (keepalived.startswith(MARK) and instance and port and is_address(instance[3])):
         return {}
-    vip = str(ipaddress.ip_address(instance[3]))
+    vip = str(parse_address(instance[3]))
     return {"vip": vip, "port": int(port[1]), "vrid": int(instance[2]), "interface": instance[1]}
 
 

@@ -177,6 +177,13 @@ def test_an_interrupted_package_transaction_is_finished_and_restores_the_hold(tm
     assert "apt-mark hold kubelet" in host.commands()
 
 
+def test_a_load_balancer_with_a_damaged_vip_can_still_be_read(tmp_path: Path) -> None:
+    host = load("3bfb6a78/load_balancer").host(tmp_path, "cp1")
+    config = Path(host.real("/etc/keepalived/keepalived.conf"))
+    config.write_text(config.read_text().replace("192.0.2.100", "192.0.2"))
+    assert read_served(host) == {}
+
+
 @pytest.mark.parametrize("name", ["3bfb6a78/load_balancer", "a33fa162/load_balancer"])
 def test_the_vip_the_proxy_and_the_backends_are_read_from_a_load_balancer(tmp_path: Path, name: str) -> None:
     host = load(name).host(tmp_path, "cp1")
