@@ -171,7 +171,7 @@ def _endpoint_switch(cluster: PoweredCluster, rebooting: Collection[str]) -> Ite
         return
     for machine in cluster.having(LOAD_BALANCER):
         if machine.name in rebooting and not is_out_of_service(machine):
-            found = "a change of the API endpoint is unfinished, so the VIP may not move to another load balancer"
+            found = "a change of the API endpoint is unfinished, and the other load balancers might not serve it yet"
             yield fatal(
                 machine.name, "vip", found, NextStep("Finish it: ", Playbook("change_endpoint"), ", ", THEN_RERUN)
             )
