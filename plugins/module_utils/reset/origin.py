@@ -56,10 +56,11 @@ def read_haproxy(host: Host) -> dict[str, Any] | None:
     text = host.read_text(owned.UNIT_FILES[owned.HAPROXY]) or ""
     if not owned.is_marked(text):
         return None
-    local, endpoint = LOCAL_FRONTEND.search(text), served_endpoints.read_served(host)
+    local, serves_vip = LOCAL_FRONTEND.search(text), bool(VIP_FRONTEND.search(text))
+    endpoint = served_endpoints.read_served(host) if serves_vip else {}
     return {
         "local_port": int(local[1]) if local else 0,
-        "serves_vip": bool(VIP_FRONTEND.search(text)),
+        "serves_vip": serves_vip,
         "vip": endpoint.get("vip", ""),
         "vip_port": endpoint.get("port", 0),
         "backends": dict(BACKEND.findall(text)),
