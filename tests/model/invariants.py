@@ -192,7 +192,7 @@ class RunWatch:
         run, world = self.run, self.world
         is_movable = run.layout.local_proxy_url and kubeconfig.address(world) in ADDRESSES.values()
         has_other = not set(world.ready_apis).isdisjoint(run.layout.control_planes)
-        # What kubectl would write before an interrupted restore is resumed would be lost.
+        # Resuming the restore would discard any write that kubectl makes now.
         is_restoring = any(machine.is_fenced for machine in world.machines.values()) and run.playbook == "rotate_ca"
         if is_movable and has_other and not (run.has_outage or is_restoring or kubeconfig.works(world)):
             found = f"after {run.playbook}, the kubeconfig uses {kubeconfig.address(world)}, which is down"

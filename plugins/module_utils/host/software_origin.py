@@ -28,7 +28,7 @@ class HaproxyConfig:
     # The port of the node's own proxy on 127.0.0.1, or 0.
     local_port: int = 0
     serves_vip: bool = False
-    # What it serves to outside clients, if that is known. During change_endpoint, it serves a second endpoint too.
+    # The endpoint for outside clients, if it is known. During change_endpoint, the host serves a second one too.
     vip: str = ""
     vip_port: int = 0
     # HOST:PORT of each API server, by name.
