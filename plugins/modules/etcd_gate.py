@@ -77,9 +77,14 @@ options:
         type: bool
         default: false
   backends_up:
-    description: For V(take_down), the number of API servers that the load balancers have in service.
+    description: For V(take_down), the number of API servers in service on the load balancer that has the fewest.
     type: int
     default: 0
+  load_balancer:
+    description: For V(take_down), the name of that load balancer, which a refusal includes.
+    type: str
+    default: ""
+    version_added: 0.6.0
   moves_leader:
     description: For V(take_down) and V(restart), whether leadership will be transferred before the member restarts.
     type: bool
@@ -143,6 +148,7 @@ def parse_request(params: dict[str, Any]) -> CheckRequest:
         restarting=tuple(params["restarting"]),
         control_planes=tuple(ControlPlane(**plane) for plane in params["control_planes"]),
         backends_up=params["backends_up"],
+        balancer=params["load_balancer"],
         moves_leader=params["moves_leader"],
     )
 
@@ -158,6 +164,7 @@ def main() -> None:
             "restarting": {"type": "list", "elements": "str", "default": []},
             "control_planes": {"type": "list", "elements": "dict", "default": [], "options": PLANE},
             "backends_up": {"type": "int", "default": 0},
+            "load_balancer": {"type": "str", "default": ""},
             "moves_leader": {"type": "bool", "default": False},
             "wait_seconds": {"type": "float", "default": 0.0},
             **OPTIONS,

@@ -103,9 +103,10 @@ def test_a_small_database_is_not_defragmented_and_a_control_plane_goes_only_with
     facts = {"control_planes": planes, "backends_up": 3}
     assert not cluster.gate("take_down", one, **facts).get("failed")
     assert f'"{leader}" is the leader' in cluster.gate("take_down", leader, **facts)["error"]["found"]
-    alone = cluster.gate("take_down", one, control_planes=[{"name": one}, {"name": other}], backends_up=1)
+    facts = {"control_planes": [{"name": one}, {"name": other}], "backends_up": 1, "load_balancer": "lb2"}
+    alone = cluster.gate("take_down", one, **facts)
     assert "no other control plane is fully working" in alone["error"]["found"]
-    assert "1 API servers in service, 2 are needed" in alone["error"]["found"]
+    assert '"lb2" has 1 API servers in service, 2 are needed' in alone["error"]["found"]
     refused = cluster.gate("restart", one, restarting=[other])
     assert "another member is being restarted" in refused["error"]["found"]
 

@@ -36,9 +36,17 @@ class ControlPlane:
 
 
 def check_take_down(
-    name: str, control_planes: Sequence[ControlPlane], backends_up: int, *, allow_downtime: bool = False
+    name: str,
+    control_planes: Sequence[ControlPlane],
+    backends_up: int,
+    *,
+    balancer: str = "",
+    allow_downtime: bool = False,
 ) -> SafetyCheck:
-    """With `allow_downtime`, accept an API outage if this is the only control plane node."""
+    """With `allow_downtime`, accept an API outage if this is the only control plane node.
+
+    balancer: the load balancer with the fewest API servers in service, which `backends_up` counts.
+    """
     others = [plane for plane in control_planes if plane.name != name]
     if len(others) == len(control_planes):
         names = ", ".join(plane.name for plane in control_planes) or "none"
@@ -50,5 +58,6 @@ def check_take_down(
         found = "; ".join(f'"{plane.name}": no response from {", ".join(plane.unreachable)}' for plane in others)
         reasons.append(f"no other control plane is fully working ({found or 'there is no other one'})")
     if backends_up < MIN_BACKENDS:
-        reasons.append(f"the load balancers have {backends_up} API servers in service, {MIN_BACKENDS} are needed")
+        subject = f'HAProxy on "{balancer}"' if balancer else "a load balancer"
+        reasons.append(f"{subject} has {backends_up} API servers in service, {MIN_BACKENDS} are needed")
     return SafetyCheck(tuple(reasons))

@@ -33,7 +33,7 @@ ACTIONS = ("add_learner", "restart", "remove", "promote", "defragment", "take_do
 
 @dataclass(frozen=True)
 class CheckRequest:
-    """The step to check. Only `take_down` uses the last three fields."""
+    """The step to check. Only `take_down` uses `control_planes`, `backends_up` and `balancer`."""
 
     action: str  # one of ACTIONS
     name: str  # member or control plane name
@@ -43,6 +43,7 @@ class CheckRequest:
     restarting: tuple[str, ...] = ()  # names of members that are currently restarting
     control_planes: tuple[ControlPlane, ...] = ()
     backends_up: int = 0
+    balancer: str = ""
     moves_leader: bool = False  # leadership is transferred before the member restarts
 
 
@@ -77,7 +78,11 @@ def _take_down(cluster: Cluster, request: CheckRequest) -> SafetyCheck:
     stacked = any(member.name == request.name for member in cluster.members)
     etcd = _restart(cluster, cluster.named(request.name), request) if stacked else SafetyCheck()
     own = check_take_down(
-        request.name, request.control_planes, request.backends_up, allow_downtime=request.allow_downtime
+        request.name,
+        request.control_planes,
+        request.backends_up,
+        balancer=request.balancer,
+        allow_downtime=request.allow_downtime,
     )
     return SafetyCheck(own.reasons + etcd.reasons, own.warnings + etcd.warnings)
 

@@ -287,7 +287,7 @@ argument_specs:
         elements: str
         default: []
       kube_control_plane_backends_up:
-        description: Number of API servers in service on each load balancer, if the playbook has just read them.
+        description: Number of API servers in service on each load balancer, in the same order, if the playbook has just read them.
         type: list
         elements: int
         default: []

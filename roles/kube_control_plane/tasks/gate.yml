@@ -31,12 +31,17 @@
       {{ [{'name': inventory_hostname}]
          + (__kube_control_plane_peers_seen.results | map(attribute='control_plane', default={}) | select) }}
     backends_up: >-
-      {{ (kube_control_plane_backends_up | quorum.kubeadm.as_list
-          or __kube_control_plane_balancers_seen.results | map(attribute='backends_up', default=0)) | min
+      {{ __kube_control_plane_served | min
          if kube_control_plane_balancers | quorum.kubeadm.as_list else (kube_control_plane_peers | quorum.kubeadm.as_list | length + 1) }}
+    load_balancer: >-
+      {{ __kube_control_plane_served | zip(kube_control_plane_balancers | quorum.kubeadm.as_list) | sort | map('last') | first | default('') }}
     endpoints: "{{ kube_control_plane_etcd_urls }}"
     allow_downtime: "{{ kube_control_plane_allow_downtime }}"
     moves_leader: true
     wait_seconds: "{{ kube_control_plane_gate_seconds }}"
+  vars:
+    __kube_control_plane_served: >-
+      {{ kube_control_plane_backends_up | quorum.kubeadm.as_list
+         or __kube_control_plane_balancers_seen.results | map(attribute='backends_up', default=0) | list }}
   register: __kube_control_plane_gate
   delegate_to: "{{ kube_control_plane_gate_host }}"

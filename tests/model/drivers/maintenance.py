@@ -128,11 +128,18 @@ class Maintenance:
     def check_control_plane(self) -> None:
         run, name = self.run, self.name
         run.machine(run.layout.safety_check_hosts[name])
-        states = [state for balancer, state in run.balancer_states().items() if balancer in self.plan["restore_on"]]
-        backends_up = min((state.get("backends_up", 0) for state in states), default=len(run.layout.control_planes))
+        states = run.balancer_states().items()
+        served = [(state.get("backends_up", 0), host) for host, state in states if host in self.plan["restore_on"]]
+        backends_up, balancer = min(served, default=(len(run.layout.control_planes), ""))
         control_planes = (ControlPlane(name), *self._other_control_planes())
         service.etcd_gate(
-            run, "take_down", name, control_planes=control_planes, backends_up=backends_up, moves_leader=True
+            run,
+            "take_down",
+            name,
+            control_planes=control_planes,
+            backends_up=backends_up,
+            balancer=balancer,
+            moves_leader=True,
         )
 
     def check_last_api_server(self) -> None:

@@ -76,8 +76,8 @@ class Cluster:
         (Cluster(unready={2: "kube-scheduler", 3: "kube-controller-manager"}), "no other control plane is fully"),
         (Cluster(unready={2: "kube-scheduler"}), ""),
         (Cluster(lost=(2, 3)), "no other control plane is fully working"),
-        (Cluster(in_service=1), "the load balancers have 1 API servers in service"),
-        (Cluster(in_service=0), "the load balancers have 0 API servers in service"),
+        (Cluster(in_service=1), "a load balancer has 1 API servers in service"),
+        (Cluster(in_service=0), "a load balancer has 0 API servers in service"),
         (Cluster(size=1, in_service=1), "no other control plane"),
     ],
 )

@@ -36,9 +36,9 @@ def test_all_components_must_respond_on_the_same_node(part: str) -> None:
 
 @pytest.mark.parametrize(("backends", "allowed"), [(0, False), (1, False), (2, True), (3, True)])
 def test_backends_in_service(backends: int, allowed: bool) -> None:
-    gate = check_take_down("cp1", [ONE, TWO], backends)
+    gate = check_take_down("cp1", [ONE, TWO], backends, balancer="lb2")
     assert gate.allowed is allowed
-    assert allowed or f"{backends} API servers in service, 2 are needed" in gate.reasons[0]
+    assert allowed or gate.reasons == (f'HAProxy on "lb2" has {backends} API servers in service, 2 are needed',)
 
 
 def test_the_only_control_plane_may_go_down_with_allow_downtime() -> None:
