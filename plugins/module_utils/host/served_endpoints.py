@@ -17,6 +17,7 @@ _INSTANCE = re.compile(
     r"^vrrp_instance kube_api \{.*?interface (\S+).*?virtual_router_id (\d+).*?virtual_ipaddress \{\s+([^/\s]+)",
     re.MULTILINE | re.DOTALL,
 )
+# Until 0.5.0 the frontend had the name of the backend, which HAProxy 3.3 rejects.
 _PORT = re.compile(r"^frontend kube_api(?:_vip)?\n\s+bind \S+:(\d+)", re.MULTILINE)
 _LOCAL_BINDS = re.compile(r"^frontend kube_api_local\n((?:\s+bind .*\n)+)", re.MULTILINE)
 
@@ -31,8 +32,16 @@ def read_served(host: Host) -> dict[str, Any]:
     return {"vip": vip, "port": int(port[1]), "vrid": int(instance[2]), "interface": instance[1]}
 
 
-def read_proxy_ports(host: Host) -> list[int]:
-    """The ports of this node's local proxy. It has two until the previous one is retired."""
-    text = host.read_text(HAPROXY) or ""
-    binds = _LOCAL_BINDS.search(text) if text.startswith(MARK) else None
+def serves_vip(haproxy: str) -> bool:
+    return bool(_PORT.search(haproxy))
+
+
+def proxy_ports(haproxy: str) -> list[int]:
+    """The ports of the local proxy in haproxy.cfg. It has two until the previous one is retired."""
+    binds = _LOCAL_BINDS.search(haproxy)
     return [int(port) for port in re.findall(r":(\d+)\n", binds[1])] if binds else []
+
+
+def read_proxy_ports(host: Host) -> list[int]:
+    text = host.read_text(HAPROXY) or ""
+    return proxy_ports(text) if text.startswith(MARK) else []

@@ -27,9 +27,6 @@ SERVED = {
     "haproxy": (owned.UNIT_FILES[owned.HAPROXY], re.compile(r"^\s*((?:frontend|listen)\s+\S+)", re.MULTILINE)),
     "keepalived": (owned.UNIT_FILES[owned.KEEPALIVED], re.compile(r"^\s*(vrrp_instance\s+[^\s{]+)", re.MULTILINE)),
 }
-# Until 0.5.0 it had the name of the backend, which HAProxy 3.3 rejects.
-VIP_FRONTEND = re.compile(r"^frontend kube_api(?:_vip)?$", re.MULTILINE)
-LOCAL_FRONTEND = re.compile(r"^frontend kube_api_local\n\s+bind \S+:(\d+)$", re.MULTILINE)
 BACKEND = re.compile(r"^\s+server (\S+) (\S+) track ", re.MULTILINE)
 
 
@@ -56,10 +53,10 @@ def read_haproxy(host: Host) -> dict[str, Any] | None:
     text = host.read_text(owned.UNIT_FILES[owned.HAPROXY]) or ""
     if not owned.is_marked(text):
         return None
-    local, serves_vip = LOCAL_FRONTEND.search(text), bool(VIP_FRONTEND.search(text))
+    serves_vip = served_endpoints.serves_vip(text)
     endpoint = served_endpoints.read_served(host) if serves_vip else {}
     return {
-        "local_port": int(local[1]) if local else 0,
+        "local_port": next(iter(served_endpoints.proxy_ports(text)), 0),
         "serves_vip": serves_vip,
         "vip": endpoint.get("vip", ""),
         "vip_port": endpoint.get("port", 0),
