@@ -119,10 +119,6 @@
       when: not (__schedule.checks_ports or __schedule.checks_stages or __schedule.dry_run or __schedule.previews_addons
         or __schedule.checks_control_planes)
 
-    - name: Plan | Check that the network passes the cluster's ports
-      ansible.builtin.include_tasks: ../tasks/site/check_ports.yml
-      when: __schedule.checks_ports
-
     - name: Plan | Check etcd membership changes and monitoring
       ansible.builtin.import_tasks: ../tasks/cluster/check_stages.yml
       vars:
@@ -141,6 +137,14 @@
         addons_new_cluster: true
       when: __schedule.previews_addons and kube_addons | quorum.kubeadm.as_list is truthy
       run_once: true
+
+    - name: Plan | Stop here unless the run needs checks on every host
+      ansible.builtin.meta: end_play
+      when: not (__schedule.checks_ports or __schedule.checks_control_planes)
+
+    - name: Plan | Check that the network passes the cluster's ports
+      ansible.builtin.include_tasks: ../tasks/site/check_ports.yml
+      when: __schedule.checks_ports
 
     - name: Plan | Stop here unless the control plane nodes need more checks
       ansible.builtin.meta: end_play

@@ -44,6 +44,15 @@ def test_site_without_changes_reads_each_host_once(tmp_path: Path) -> None:
     assert plays_with_hosts(plays) <= 10
 
 
+def test_an_unreachable_worker_adds_no_task_to_the_others(tmp_path: Path) -> None:
+    plays = serving(tmp_path)
+    plays.answers["node_info"]["w2"] = {"failed": True, "unreachable": True, "msg": "no route to host"}
+    add_receipts(plays)
+    plays.play("site")
+    assert "TASK [Plan | Check that the API accepts the pod network and the add-ons]" in plays.output
+    assert tasks_by_host(plays)["w1"] == 1
+
+
 def test_checking_a_restart_reads_each_host_once(tmp_path: Path) -> None:
     plays = running(tmp_path, OLD)
     plays.variables["kube_version"] = OLD
