@@ -113,17 +113,17 @@
   any_errors_fatal: true
   roles: [quorum.kubeadm.kube]
   tasks:
+    # This comes first, because the plan would advise dropping a machine that an unfinished operation has yet to join.
+    - name: Plan | Check for unfinished operations
+      ansible.builtin.import_tasks: tasks/cluster/read_unfinished.yml
+      when: __rotation_leak.plan.waits_for_others
+
     - name: Plan | Plan the run
       quorum.kubeadm.step:
         name: ca_rotation_plan
         args: *request
       register: __rotation
       run_once: true
-
-    # With an expired CA the API is down, so no other operation could be finished first.
-    - name: Plan | Check for unfinished operations
-      ansible.builtin.import_tasks: tasks/cluster/read_unfinished.yml
-      when: __rotation.plan.stages is truthy and not __rotation.plan.emergency
 
     - name: Plan | Undo an interrupted run's drain in HAProxy
       ansible.builtin.include_tasks: tasks/service/undo_drain.yml

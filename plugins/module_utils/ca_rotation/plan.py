@@ -377,9 +377,8 @@ class _Planner:
         down = [name for name in planes if self.outage or name in self.idle]
         serving = [name for name in planes if name not in down]
         holders = {machine.name for subject in self.subjects for machine in facts.holders(subject)}
-        # No other operation can be finished before these hosts work again.
         is_emergency = self.outage or bool(facts.expired)
-        # No safety check can pass either, unless only workers or monitors have an expired CA.
+        # No safety check can pass in an emergency, unless only workers or monitors have an expired CA.
         servers = [machine.name for role in (CONTROL_PLANE, ETCD, LOAD_BALANCER) for machine in facts.having(role)]
         skips_checks = self.outage or any(name in facts.expired for name in servers)
         skips_plane_checks = skips_checks or bool(down)
@@ -400,7 +399,6 @@ class _Planner:
             "api_host": facts.api_host,
             "balancers": [machine.name for machine in facts.having(LOAD_BALANCER) if not machine.haproxy_stopped],
             "outage": self.outage,
-            "emergency": is_emergency,
             "down": down_by_pass,
             "undrained": serving if facts.stage in PASS_OF else [],
             "locked": planes if may_lose_api else [],
@@ -435,6 +433,13 @@ def plan_shut_out(facts: RotationFacts, request: RotationRequest, new_group: str
     names = [plane.name for plane in planes]
     lines, values = [SHUT_OUT.format(hosts=", ".join(names))], {"group": facts.leak_group or new_group}
     return OperationPlan((), lines, {"kube_rotate_shut_out": names}, values=values)
+
+
+def waits_for_others(facts: RotationFacts, request: RotationRequest) -> bool:
+    """Whether other unfinished operations come first. None can be finished while a CA is expired."""
+    if _check_options(facts, request) or (not facts.stage and (request.drop or request.rollback)):
+        return False
+    return bool(_Planner(facts, request).stages) and not (facts.expired or checks.is_outage(facts))
 
 
 def plan_rotation(facts: RotationFacts, request: RotationRequest) -> OperationPlan:

@@ -17,9 +17,9 @@ from ..actions.registers import CA_ROTATION_STATE, PREFLIGHT_FACTS
 
 
 def registered_copies(variables: Mapping[str, Any]) -> tuple[SecondManifest, ...]:
-    """From node_info, or from ca_rotation_info, which a CA rotation calls instead. Empty if neither has a result."""
+    """From ca_rotation_info in a CA rotation, otherwise from node_info. Empty if neither has a result."""
     node = mapping(result_of(variables, [PREFLIGHT_FACTS]).get("node"))
-    facts = mapping(node.get("kubernetes")) or result_of(variables, [CA_ROTATION_STATE])
+    facts = result_of(variables, [CA_ROTATION_STATE]) or mapping(node.get("kubernetes"))
     return parse_second_manifests({KEY: plain(facts.get(KEY))})
 
 

@@ -70,8 +70,8 @@ def _make_plan(run: Run, **more: Any) -> dict[str, Any]:
     )
 
 
-def _shut_out(run: Run) -> str:
-    """Returns the temporary group of the administrators, after a leak."""
+def _shut_out(run: Run) -> Plan:
+    """Returns the plan of this first step."""
     result = _make_plan(run, shut_out=True)
     run.schedule(result["members"])
     hosts, group = _play(run, "shut_out"), str(result.get("plan", {}).get("group", ""))
@@ -81,7 +81,7 @@ def _shut_out(run: Run) -> str:
             host.switch_admin(group, host.issued(keys, "admit", group=group)["changes"])
         if hosts:
             leak.shut_out(hosts[0].api())
-    return group
+    return dict(result["plan"])
 
 
 def _plan(run: Run) -> tuple[Plan, Plan]:
@@ -91,12 +91,12 @@ def _plan(run: Run) -> tuple[Plan, Plan]:
     hosts = {machine.name: ModelRotationHost(run, machine) for machine in run.reachable(layout.host_roles)}
     states = {name: {"rotation": host.read(with_cluster=name in layout.control_planes)} for name, host in hosts.items()}
     run.register(registers.CA_ROTATION_STATE, states)
-    group = _shut_out(run)
-    result = _make_plan(run)
-    plan = result["plan"]
-    if plan["stages"] and not plan["emergency"]:
+    first = _shut_out(run)
+    if first["waits_for_others"]:
         run.read_hosts(layout.host_roles)
         run.check_unfinished()
+    result = _make_plan(run)
+    plan, group = result["plan"], first.get("group", "")
     service.undo_drain(run, plan["undrained"])
     for name in plan["checked_planes"]:
         check(run, name, ["api_server", "etcd"])

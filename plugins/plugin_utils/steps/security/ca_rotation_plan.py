@@ -15,7 +15,8 @@ Options:
     reissue_secrets: Reissue the token Secrets that the old key has signed.
     kubeconfig: The value of `kube_kubeconfig`.
     endpoints: The VIP and the API endpoint, to recognize that file as this cluster's.
-    shut_out: Plan only the first step after a leak, which comes before all other checks.
+    shut_out: Plan only the first step after a leak, which comes before all other checks. The plan's `waits_for_others`
+        says whether to check for unfinished operations next.
 
 Results:
     plan: The inputs of the later plays.
@@ -31,7 +32,11 @@ from datetime import UTC, datetime
 from typing import Any
 
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.facts import RotationFacts, RotationRequest
-from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan import plan_rotation, plan_shut_out
+from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.plan import (
+    plan_rotation,
+    plan_shut_out,
+    waits_for_others,
+)
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.record import CLUSTER_CA, EXTEND, ROTATE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.common.findings import WARNING
 from ansible_collections.quorum.kubeadm.plugins.module_utils.operation.plan import OperationPlan
@@ -80,7 +85,9 @@ def plan_of(options: Mapping[str, Any], hostvars: Mapping[str, Any]) -> Operatio
         **{name: options[name] for name in ("drop", "rollback", "force")},
     )
     if options["shut_out"]:
-        return with_kubeconfig(plan_shut_out(facts, request, keyring.new_admin_group()), facts, options)
+        first = plan_shut_out(facts, request, keyring.new_admin_group())
+        first = replace(first, values={**first.values, "waits_for_others": waits_for_others(facts, request)})
+        return with_kubeconfig(first, facts, options)
     plan = plan_rotation(facts, request)
     if plan.values.get("starts"):
         # A host that has missed an extension still needs the renewed CA that the others have.
