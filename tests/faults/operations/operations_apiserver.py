@@ -18,6 +18,7 @@ from ansible_collections.quorum.kubeadm.plugins.module_utils.common import polli
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.component_files import ROOT, directory
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.static_pods import API
 from ansible_collections.quorum.kubeadm.plugins.module_utils.kubeadm.tolerations import NEW_CLUSTER_SECONDS
+from ansible_collections.quorum.kubeadm.plugins.module_utils.run_lock.host_lock_file import LOCK_FILE
 from ansible_collections.quorum.kubeadm.plugins.module_utils.site.component_checks import ANONYMOUS_PATHS
 from tests.e2e.observer import ADMIN_CONF
 from tests.e2e.support import Site
@@ -166,6 +167,8 @@ def defragments(site: Site) -> str:
     node, timer = PLANES[0], ("-e", "etcd_defrag_timer=true")
     if problem := site.play("site", *timer).problem():
         return problem
+    # The timer skips a host for half an hour after an installation has locked it.
+    site.on(node, "rm", "-f", LOCK_FILE)
     revision = f"$({ETCDCTL} endpoint status -w fields | awk '/\"Revision\"/ {{print $3}}')"
     shell(site, node, f"{fill_etcd(130)}; {ETCDCTL} del fill/ --prefix; {ETCDCTL} compact --physical {revision}")
     sizes = [[database_mib(site, name) for name in PLANES]]
