@@ -16,13 +16,12 @@ from tests.e2e.support import Site
 from tests.faults.operations.operations_reboot import machines
 from tests.faults.support.steps import StepAction, problem_of, refused
 
-ZONE, SERVER = "corp.example", "192.0.2.53"
+ZONE = "corp.example"
 RESOURCES = {"limits": {"memory": "256Mi"}, "requests": {"cpu": "100m", "memory": "70Mi"}}
 PROXY = {"conntrack": {"maxPerCore": 0, "min": 0}, "iptables": {"minSyncPeriod": "2s"}}
 SETTINGS = {
     "kube_control_plane_coredns_replicas": 3,
     "kube_control_plane_coredns_resources": {"limits": RESOURCES["limits"]},
-    "kube_control_plane_coredns_forward_zones": {ZONE: [SERVER]},
     "kube_control_plane_kube_proxy_config": PROXY,
 }
 SOURCE = "settings_rolling.yml"
@@ -49,8 +48,10 @@ def in_effect(site: Site) -> str:
     resources = deployment["spec"]["template"]["spec"]["containers"][0]["resources"]
     if (deployment["status"].get("readyReplicas"), resources) != (3, RESOURCES):
         return f"CoreDNS has {deployment['status'].get('readyReplicas')} ready pods with {resources}"
-    if f"{ZONE}.:53" not in system(site, "logs", "deployment/coredns"):
-        return f"CoreDNS does not serve {ZONE}"
+    pods = [pod["metadata"] for pod in site.get("pods", "-n", "kube-system", "-l", "k8s-app=kube-dns")["items"]]
+    for name in (pod["name"] for pod in pods if "deletionTimestamp" not in pod):
+        if f"{ZONE}.:53" not in system(site, "logs", name):
+            return f"{name} does not serve {ZONE}"
     fetch = "import urllib.request as u; print(u.build_opener(u.ProxyHandler({})).open('http://127.0.0.1:10249/configz').read())"
     stale = [
         node for node in nodes(site) if '"minsyncperiod":"2s"' not in site.on(node, "python3", "-c", fetch).lower()
@@ -66,7 +67,9 @@ def partial_runs_are_refused(site: Site) -> str:
 
 def write_settings(site: Site) -> None:
     """These are host variables, because the lab's group_vars would override the inventory's kube-proxy settings."""
-    hosts = {name: dict(SETTINGS) for name in machines(site)}
+    # CoreDNS probes the server when it starts, so it must be one of the lab's machines.
+    server = site.settings.node("lb1").address
+    hosts = {name: SETTINGS | {"kube_control_plane_coredns_forward_zones": {ZONE: [server]}} for name in machines(site)}
     (site.inventory / SOURCE).write_text(yaml.safe_dump({"all": {"hosts": hosts}}))
 
 
