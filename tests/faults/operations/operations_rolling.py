@@ -25,7 +25,8 @@ SETTINGS = {
     "kube_control_plane_kube_proxy_config": PROXY,
 }
 SOURCE = "settings_rolling.yml"
-OLD_COREDNS = "v1.14.2"
+# Older than the CoreDNS of every release that the lab installs.
+OLD_COREDNS = "v1.13.1"
 TOLERATION = {"key": "example.org/dns", "operator": "Exists"}
 
 
@@ -93,9 +94,8 @@ def an_upgrade_keeps_coredns(site: Site) -> str:
     """An older tag makes `upgrade` replace the Deployment, although no node changes."""
     image = coredns(site)["spec"]["template"]["spec"]["containers"][0]["image"]
     old = f"{image.rpartition(':')[0]}:{OLD_COREDNS}"
-    if image != old:
-        for node in nodes(site):
-            site.on(node, "ctr", "-n", "k8s.io", "images", "tag", "--force", image, old)
+    for node in nodes(site):
+        site.on(node, "ctr", "-n", "k8s.io", "images", "tag", "--force", image, old)
     patch = [
         {"op": "add", "path": "/spec/template/spec/tolerations/-", "value": TOLERATION},
         {"op": "add", "path": "/spec/template/spec/containers/0/env", "value": [{"name": "MANUAL", "value": "1"}]},
