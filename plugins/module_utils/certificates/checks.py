@@ -9,23 +9,17 @@ expired once its CA has expired, and renewing it does not help.
 
 from __future__ import annotations
 
-import json
-import posixpath
-import shlex
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from ..common.addresses import is_address
 from ..common.next_steps import OR, Manual, NextStep, Playbook, Shell
-from ..common.paths import REPLACED
 from ..common.report_rows import Row, names
-from ..common.reversible import with_rollback
 from ..common.times import parse_time
+from . import advice
 from .certificate import ABSENT, NO, NO_CERTIFICATE, OTHER, PRESENT, SILENT, CertificateStatus
-from .host_renewal_plan import API_SERVER_CERTIFICATE
-from .inventory import CA, KUBEADM, KUBECONFIG, KUBELET, LEAF, MEMORY, MONITORING, NOT_RENEWED, ON_ETCD
+from .inventory import CA, KUBEADM, KUBECONFIG, KUBELET, LEAF, MEMORY
 from .unfinished_rotation import EXTEND
 
 WARN, FAIL = "warn", "fail"
@@ -35,24 +29,6 @@ CA_NOTICE = timedelta(days=365)
 # These are copies of the cluster CA under other names.
 SAME_CA = {"haproxy-ca": "ca", "monitor-ca": "ca"}
 EXTEND_CA = NextStep("extend the CA first, because its certificates expire with it: ", EXTEND)
-RENEWAL = {
-    KUBEADM: NextStep("run ", Playbook("renew_certificates")),
-    ON_ETCD: NextStep("run ", Playbook("renew_certificates"), ", which issues it on an etcd machine"),
-    KUBELET: NextStep(
-        "restart the kubelet, which renews it while it is valid",
-        OR,
-        ". If it has expired, run ",
-        Playbook("renew_certificates"),
-    ),
-    MONITORING: NextStep("run ", Playbook("monitoring")),
-    NOT_RENEWED: NextStep(
-        Manual("move it aside"),
-        ", run ",
-        Shell("kubeadm init phase kubeconfig"),
-        ", and ",
-        Manual("restart what uses it"),
-    ),
-}
 # A problem is a tuple of status, finding and next step.
 Problem = tuple[str, str, str]
 
@@ -104,7 +80,7 @@ def _check_one(
     certificate: CertificateStatus, host_certificates: Sequence[CertificateStatus], limits: ExpiryLimits
 ) -> list[Row]:
     checks = (
-        _file(certificate),
+        _file(certificate, host_certificates),
         _dates(certificate, host_certificates, limits),
         _signer(certificate),
         _names(certificate),
@@ -114,16 +90,16 @@ def _check_one(
     return [Row(certificate.name, certificate.host, *problem) for check in checks for problem in check]
 
 
-def _file(certificate: CertificateStatus) -> Iterator[Problem]:
+def _file(certificate: CertificateStatus, host_certificates: Sequence[CertificateStatus]) -> Iterator[Problem]:
     path, host = certificate.path, certificate.host
-    step = "copy it from another host" if certificate.kind == CA else RENEWAL[certificate.renewed_by]
+    is_worker = not any(one.renewed_by == KUBEADM for one in host_certificates)
     if certificate.state == ABSENT:
-        yield FAIL, f"{path} is absent", f"copy it from another host: {path}" if certificate.kind == CA else step
+        yield FAIL, f"{path} is absent", advice.restore(certificate, is_worker=is_worker)
     elif certificate.state not in (PRESENT, MEMORY):
         yield (
             FAIL,
             f"{path} is {certificate.state}: {certificate.found}",
-            NextStep(f"check {path} on {host}, then ", step),
+            NextStep(f"check {path} on {host}. ", advice.restore(certificate, is_worker=is_worker)),
         )
     elif certificate.kind == KUBECONFIG and not (certificate.is_readable or certificate.uses):
         yield WARN, f"{path} has no client certificate", "nothing, if it uses another kind of authentication"
@@ -158,18 +134,12 @@ def _leaf_dates(certificate: CertificateStatus, limits: ExpiryLimits) -> Iterato
     elif certificate.kind == MEMORY or not certificate.signer:
         # Clients cannot verify a self-signed certificate anyway, so its expiry breaks nothing.
         text = f"{_format_expiry(left)} on {certificate.not_after}, and is self-signed"
-        yield WARN, text, _replace_step(certificate)
+        yield WARN, text, advice.renew(certificate)
     else:
         text = f"{_format_expiry(left)} on {certificate.not_after}"
         # The kubelet needs a valid client certificate in order to request a new one.
-        renewed_by = KUBEADM if left <= 0 and certificate.name == "kubelet-client" else certificate.renewed_by
-        yield FAIL if left <= fail else WARN, text, RENEWAL[renewed_by]
-
-
-def _replace_step(certificate: CertificateStatus) -> str:
-    if certificate.kind == MEMORY:
-        return f"restart {names(certificate.restarts)}, which generates a new one"
-    return f"delete {certificate.path} and {certificate.key_path}, and restart the kubelet, which generates a new one"
+        is_stuck = left <= 0 and certificate.name == "kubelet-client"
+        yield FAIL if left <= fail else WARN, text, advice.RENEW if is_stuck else advice.renew(certificate)
 
 
 def _ca_dates(
@@ -200,52 +170,16 @@ def _signer(certificate: CertificateStatus) -> Iterator[Problem]:
         step: str = NextStep(
             Manual("find out which cluster it belongs to"),
             ". If it belongs to this one, ",
-            RENEWAL[certificate.renewed_by],
+            advice.replace(certificate),
         )
         yield FAIL, f"is not signed by {signer}; its issuer is {certificate.issuer}", step
     if certificate.trusts == NO:
-        step = NextStep(
-            Manual(f"move {path} aside"),
-            " and generate a new one: ",
-            Shell("kubeadm init phase kubeconfig", certificate.host),
-        )
-        yield FAIL, f"{path} trusts a different CA than {certificate.signer}", step
-
-
-def _reissue(certificate: CertificateStatus, address: str) -> NextStep:
-    """Without a configuration, kubeadm would guess the address, and ask the internet for a version."""
-    version = {"apiVersion": "kubeadm.k8s.io/v1beta4"}
-    node = {"nodeRegistration": {"name": certificate.host}, "localAPIEndpoint": {"advertiseAddress": address}}
-    cluster = {**version, "kind": "ClusterConfiguration", "kubernetesVersion": "%s"}
-    config = "\\n---\\n".join(map(json.dumps, ({**version, "kind": "InitConfiguration", **node}, cluster)))
-    pair = shlex.join([certificate.path, f"{certificate.path.removesuffix('.crt')}.key"])
-    command = (
-        f"mkdir -pm 700 {REPLACED} && mv --backup=numbered {pair} {REPLACED} && printf {shlex.quote(config)}"
-        f' "$(kubeadm version -o short)" | kubeadm init phase certs {certificate.name} --config /dev/stdin'
-    )
-    purpose = f"If {certificate.host} has etcd's CA key, issue a new one there, without extra names: "
-    folder, name = posixpath.split(certificate.path.removesuffix(".crt"))
-    back = shlex.join(["mv", f"{REPLACED}/{name}.crt", f"{REPLACED}/{name}.key", folder])
-    return with_rollback(NextStep(purpose, Shell(command, certificate.host)), Shell(back, certificate.host))
+        yield FAIL, f"{path} trusts a different CA than {certificate.signer}", advice.replace(certificate)
 
 
 def _names(certificate: CertificateStatus) -> Iterator[Problem]:
     if certificate.lacks:
-        path = certificate.path
-        step: str = NextStep(
-            Manual(f"move {path} and its key aside"),
-            " and generate new ones: ",
-            Shell(f"kubeadm init phase certs {certificate.name}", certificate.host),
-        )
-        if certificate.renewed_by == KUBELET:
-            step = f"move {path} aside and restart the kubelet, which requests a new one"
-        elif certificate.name == API_SERVER_CERTIFICATE:
-            step = NextStep(
-                RENEWAL[KUBEADM], ". It adds the VIP; first list any other name in kube_control_plane_cert_sans"
-            )
-        elif addresses := [name for name in certificate.lacks if is_address(name)]:
-            step = _reissue(certificate, addresses[0]) if certificate.name.startswith("etcd-") else step
-        yield FAIL, f"is not valid for {names(certificate.lacks)}", step
+        yield FAIL, f"is not valid for {names(certificate.lacks)}", advice.add_names(certificate)
 
 
 def _served(certificate: CertificateStatus) -> Iterator[Problem]:
@@ -271,7 +205,7 @@ def _key(certificate: CertificateStatus) -> Iterator[Problem]:
         )
     if certificate.state != PRESENT:
         return
-    step = RENEWAL[certificate.renewed_by]
+    step = advice.renew(certificate)
     if certificate.key_state == ABSENT and certificate.kind == LEAF:
         yield FAIL, f"{path} is absent", step
     elif certificate.key_state == OTHER:

@@ -69,7 +69,7 @@ def _own_file_step(host: str, path: str) -> NextStep:
         return NextStep("Write the manifest again: ", Playbook("repair_node", nodes=host))
     if path in files.KUBECONFIGS and path != ADMIN_CONF:
         create = f" && kubeadm init phase kubeconfig {name.removesuffix('.conf')} {_LOCAL_API}"
-        return NextStep(f"On {host}: ", Shell(f"rm {path}{'' if path == BOOTSTRAP_CONF else create}", host))
+        return NextStep(f"On {host}: ", Shell(f"rm -f {path}{'' if path == BOOTSTRAP_CONF else create}", host))
     sources = {
         **dict.fromkeys(files.CERTIFICATES, f"a PKI archive of {host}, together with the other file of its pair"),
         ADMIN_CONF: "another control plane, or from the controller's kubeconfig",

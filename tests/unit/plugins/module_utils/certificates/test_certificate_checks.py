@@ -81,7 +81,7 @@ def test_short_lived_kubelet_certificate() -> None:
     [
         ("apiserver", "renew_certificates"),
         ("kubelet-client", "restart the kubelet"),
-        ("kubelet.conf", "kubeadm init phase kubeconfig"),
+        ("kubelet.conf", "config set-credentials"),
     ],
 )
 def test_next_step_names_who_renews_it(name: str, words: str) -> None:
@@ -151,11 +151,14 @@ def test_signed_by_another_ca_with_the_same_name() -> None:
     row = the_row("cp2", "etcd-peer", signed="no", issuer="CN=etcd-ca")
     assert row.status == "fail"
     assert row.found == "is not signed by the CA etcd-ca of this host; its issuer is CN=etcd-ca"
+    assert "renew_all=true" in row.next_step
 
 
 def test_kubeconfig_that_trusts_another_ca() -> None:
     row = the_row("cp1", "scheduler.conf", trusts="no")
     assert (row.status, row.found) == ("fail", "/etc/kubernetes/scheduler.conf trusts a different CA than ca")
+    assert row.next_step.endswith("renew_certificates -i INVENTORY -e renew_all=true"), "it is not due"
+    assert "config set-cluster" in the_row("w1", "kubelet.conf", trusts="no").next_step
 
 
 @pytest.mark.parametrize(
@@ -212,7 +215,9 @@ def test_unusable_keys(state: str, found: str) -> None:
 
 def test_only_a_ca_key_may_be_elsewhere() -> None:
     assert rows(changed(cluster(), "cp1", "ca", key_state="absent", key_mode="")) == []
-    assert the_row("cp1", "ca", key_state="other").status == "fail"
+    row = the_row("cp1", "ca", key_state="other")
+    assert row.status == "fail"
+    assert row.next_step.startswith("Copy /etc/kubernetes/pki/ca.crt, /etc/kubernetes/pki/ca.key to cp1 from another")
 
 
 def undated(**changes: Any) -> dict[str, Any]:
@@ -226,6 +231,24 @@ def test_unreadable_certificates(name: str, state: str) -> None:
     assert row.status == "fail"
     assert f"is {state}" in row.found
     assert ("Input/output error" in row.found) == (state != "absent")
+
+
+@pytest.mark.parametrize(
+    ("on", "name", "words"),
+    [
+        ("cp1", "apiserver", "Copy apiserver.crt from a PKI archive of cp1"),
+        ("cp1", "scheduler.conf", "kubeadm init phase kubeconfig scheduler --kubernetes-version"),
+        ("cp1", "kubelet-client", "quorum.kubeadm.renew_certificates"),
+        ("w1", "kubelet-client", "Join it again"),
+    ],
+)
+def test_a_missing_file_gets_a_step_that_creates_it(on: str, name: str, words: str) -> None:
+    assert words in the_row(on, name, **undated(state="absent", served="")).next_step
+
+
+def test_an_etcd_certificate_without_the_host_name_keeps_its_address() -> None:
+    row = the_row("cp1", "etcd-peer", lacks=("cp1",), sans=("localhost", "127.0.0.1", "10.0.0.21"))
+    assert '"advertiseAddress": "10.0.0.21"' in row.next_step
 
 
 def test_kubeconfig_without_a_certificate_is_reported() -> None:
