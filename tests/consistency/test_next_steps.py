@@ -149,6 +149,15 @@ def test_no_sentence_suggests_a_shell_command_in_prose() -> None:
     assert [source.place(text) for source, text in found if SUGGESTED_COMMAND.search(str(text.value))] == []
 
 
+def test_no_command_gives_kubectl_a_yaml_mapping_as_its_patch() -> None:
+    """kubectl takes any patch that starts with a brace for JSON."""
+    patch = re.compile(r"(?:-p|--patch) '\{\w")
+    strings = (
+        (source, node) for source in sources() for node in ast.walk(source.tree) if isinstance(node, ast.Constant)
+    )
+    assert [source.place(node) for source, node in strings if patch.search(str(node.value))] == []
+
+
 def test_no_next_step_loses_its_actions_through_formatting() -> None:
     assert [source.place(step) for source, step in next_steps() if source.loses_actions(step)] == []
 

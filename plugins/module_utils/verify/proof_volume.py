@@ -67,7 +67,7 @@ class _Claim:
         if claim["metadata"]["uid"] not in volume and _created(found) < _created(claim):
             step = NextStep(
                 "Make it available again: ",
-                Shell(f"kubectl patch pv {volume} -p '{{spec: {{claimRef: null}}}}'", CONTROLLER),
+                Shell(f"kubectl patch pv {volume} --type=json -p '[{{op: remove, path: /spec/claimRef}}]'", CONTROLLER),
             )
             return Obstacle(f"the claim was bound to the existing volume {volume}", step, 0, "warn")
         if found["spec"].get("persistentVolumeReclaimPolicy") != "Delete":
