@@ -11,6 +11,7 @@ from typing import Any
 from ansible_collections.quorum.kubeadm.plugins.module_utils.ca_rotation.slots import KUBELET_CONF
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster import running_host
 from ansible_collections.quorum.kubeadm.plugins.module_utils.cluster.facts import endpoint_of
+from ansible_collections.quorum.kubeadm.plugins.module_utils.common.paths import MARKER
 from ansible_collections.quorum.kubeadm.plugins.module_utils.errors import UnreachableError
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.cluster_status import client_url, peer_url
 from ansible_collections.quorum.kubeadm.plugins.module_utils.etcd.health import Sample, build_sample
@@ -98,7 +99,8 @@ def node_info(
     kubernetes, running, upgrade = _read_files(frozenset(machine.files.items()))
     versions = {"kubelet_version": machine.version, "kubeadm_version": machine.version, "containerd_version": "2.4.2"}
     probes: Result = {url: {"status": readyz(world, url)} for url in api_urls}
-    for url in () if KUBELET_CONF in machine.files and not replaced else api_urls:
+    may_join = replaced or MARKER in machine.files or KUBELET_CONF not in machine.files
+    for url in api_urls if may_join else ():
         server = world.api_at(endpoint_of(url)[0])
         if pod := server.pod(API) if server else None:
             probes[url]["version"] = pod.version

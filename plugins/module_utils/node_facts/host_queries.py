@@ -12,7 +12,7 @@ from typing import Any
 
 from ..common.addresses import is_address
 from ..common.node_result import NodeResult
-from ..common.paths import ADMIN_CONF, KUBELET_CONF
+from ..common.paths import ADMIN_CONF, KUBELET_CONF, MARKER
 from ..common.urls import host_port, is_base_url, split_endpoint, with_port
 from ..errors import InputError
 from ..host import network as host_net
@@ -41,7 +41,8 @@ def check_options(params: dict[str, Any]) -> None:
 def query_api(url: str, *, rejoins: bool = False) -> dict[str, Any]:
     """A host that may be about to join also asks for the version, because the run may not read that control plane."""
     response = host_probe.probe_api(url)
-    if response["status"] and (rejoins or not any(map(os.path.exists, IN_SERVICE))):
+    # An unfinished join has written kubelet.conf already.
+    if response["status"] and (rejoins or os.path.exists(MARKER) or not any(map(os.path.exists, IN_SERVICE))):
         response["version"] = host_probe.probe_version(url)
     return response
 

@@ -168,12 +168,16 @@ def test_a_settled_host_does_not_look_for_strangers(
 
 
 @pytest.mark.parametrize(
-    ("is_node", "replaced", "version"), [(False, "", "v1.36.3"), (True, "", None), (True, "cp2", "v1.36.3")]
+    ("files", "replaced", "version"),
+    [("", "", "v1.36.3"), ("conf", "", None), ("conf", "cp2", "v1.36.3"), ("conf marker", "", "v1.36.3")],
 )
 def test_only_a_host_that_may_join_asks_for_the_version(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_node: bool, replaced: str, version: str | None
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, files: str, replaced: str, version: str | None
 ) -> None:
-    monkeypatch.setattr(host_queries, "IN_SERVICE", (str(tmp_path if is_node else tmp_path / "missing"),))
+    for name in files.split():
+        (tmp_path / name).touch()
+    monkeypatch.setattr(host_queries, "IN_SERVICE", (str(tmp_path / "conf"),))
+    monkeypatch.setattr(host_queries, "MARKER", str(tmp_path / "marker"))
     monkeypatch.setattr(network_probes, "probe_api", lambda _url: {"status": 200})
     monkeypatch.setattr(network_probes, "probe_version", lambda _url: "v1.36.3")
     background, url = network_probes.BackgroundProbes(), "https://127.0.0.1:1"
