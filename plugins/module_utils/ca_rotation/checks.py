@@ -25,6 +25,7 @@ from ..common.next_steps import (
 )
 from ..common.x509 import expiry_of
 from ..host.operations import RESTARTS
+from ..host.stopped_pods import RESTART, StoppedPods
 from .facts import RotationFacts, RotationMachine, RotationRequest
 from .record import (
     CAS,
@@ -187,7 +188,10 @@ def check_manifests(facts: RotationFacts) -> Iterator[Finding]:
     for machine in facts.machines:
         if machine.name in facts.expired and not machine.is_fenced:
             continue
-        if machine.is_fenced or (machine.stopped and machine.marker != MARKER_ACTION):
+        if machine.stopped and not (machine.is_fenced or machine.marker):
+            found = "an unfinished restart has stopped its static pods"
+            yield _refusal(found, StoppedPods(RESTART).next_step(machine.name), machine.name)
+        elif machine.is_fenced or (machine.stopped and machine.marker != MARKER_ACTION):
             found = f"an interrupted {machine.marker or 'recovery'} has stopped its static pods"
             operation = RESTARTS.get(machine.marker)
             step = operation.resume_step() if operation else NextStep(Manual("Run its playbook again"))
