@@ -143,6 +143,16 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
         Play("restore_cluster", snapshot="latest", confirm=PREVIEWED, outage=("cp3", "cp3: start etcd")),
         Play("upgrade", kube_version=NEW_VERSION, roll_until="cp1"),
     ),
+    "removal-before-the-new-vip-is-served": (
+        *stopped("change-endpoint", "cp1: record switching"),
+        Play("remove_node", nodes="lb1"),
+    ),
+    "join-resumes-during-an-upgrade": (
+        Create(),
+        Play("upgrade", kube_version=NEW_VERSION, roll_until="cp1", outage=("cp1", "cp1: install the kubelet")),
+        Wipe("w1"),
+        Play("replace_node", nodes="w1", outage=("cp2", "w1: kubeadm starts the kubelet")),
+    ),
     "target-of-a-drill-is-lost": (*UNFINISHED["drill"], PowerOff("w1")),
     "removed-balancer-returns": (PowerOff("lb1"), Play("remove_node", nodes="lb1"), PowerOn("lb1"), Unlist("lb1")),
     "only-balancer-dies-during-ca-rotation": (*ONE_BALANCER, *UNFINISHED["ca-rotation"], Destroy("lb1")),

@@ -5,11 +5,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from ..common.addresses import LOOPBACKS
+from ..common.findings import Finding, fatal
+from ..common.next_steps import THEN_RERUN, NextStep, Playbook
 from ..common.urls import host_port, split_endpoint
 from ..errors import InputError
 from .endpoint_record import RECORD, RETIRING, SWITCHING
@@ -97,6 +99,16 @@ class EndpointChange:
     def also_served(self, vip: str, port: int) -> Endpoint | None:
         """The endpoint that the load balancers must serve in addition to the inventory's."""
         return next((one for one in self.served if one.vrid and (one.vip, one.port) != (vip, port)), None)
+
+
+def check_handover(change: EndpointChange | None, balancers: Iterable[str]) -> Iterator[Finding]:
+    """These load balancers would hand over the inventory's VIP, which the others may not serve yet."""
+    if not change or change.stage != SWITCHING:
+        return
+    if (change.target.vip, change.target.port) != (change.previous.vip, change.previous.port):
+        found = "a change of the API endpoint is unfinished, and the other load balancers might not serve it yet"
+        step = NextStep("Finish it: ", Playbook("change_endpoint"), ", ", THEN_RERUN)
+        yield from (fatal(name, "vip", found, step) for name in balancers)
 
 
 def parse_change(raw: Mapping[str, Any]) -> EndpointChange:

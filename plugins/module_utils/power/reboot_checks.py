@@ -12,8 +12,8 @@ from ..cluster.facts import endpoint_change
 from ..common.findings import Finding, fatal, warning
 from ..common.login_errors import login_step
 from ..common.machine_roles import CONTROL_PLANE, LOAD_BALANCER, MONITOR
-from ..common.next_steps import OR, THEN_RERUN, NextStep, Playbook, Rerun, Shell, Wait, read_step
-from ..load_balancer.endpoint_record import SWITCHING
+from ..common.next_steps import OR, NextStep, Playbook, Rerun, Shell, Wait, read_step
+from ..load_balancer.endpoint_change import check_handover
 from ..operation.checks import AGAIN, is_essential
 from ..operation.schedule import OUT_OF_SERVICE, Roll
 from .machines import PoweredCluster, PoweredMachine, boot_problems, foreign_cordon, invalid_certificates
@@ -163,18 +163,10 @@ def _only_monitor(cluster: PoweredCluster, rebooting: Collection[str]) -> Iterat
 
 
 def _endpoint_switch(cluster: PoweredCluster, rebooting: Collection[str]) -> Iterator[Finding]:
-    """A load balancer hands over the inventory's VIP, which the others may not serve yet."""
-    change = endpoint_change(machine.facts for machine in cluster.responding)
-    if not change or change.stage != SWITCHING or len(cluster.names(LOAD_BALANCER)) < 2:
-        return
-    if (change.target.vip, change.target.port) == (change.previous.vip, change.previous.port):
-        return
-    for machine in cluster.having(LOAD_BALANCER):
-        if machine.name in rebooting and not is_out_of_service(machine):
-            found = "a change of the API endpoint is unfinished, and the other load balancers might not serve it yet"
-            yield fatal(
-                machine.name, "vip", found, NextStep("Finish it: ", Playbook("change_endpoint"), ", ", THEN_RERUN)
-            )
+    if len(cluster.names(LOAD_BALANCER)) > 1:
+        serving = (machine.name for machine in cluster.having(LOAD_BALANCER) if not is_out_of_service(machine))
+        change = endpoint_change(machine.facts for machine in cluster.responding)
+        yield from check_handover(change, (name for name in serving if name in rebooting))
 
 
 def check_reboot(

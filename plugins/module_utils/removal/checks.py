@@ -21,6 +21,7 @@ from ..common.x509 import same_ca
 from ..etcd.membership_plan import MembershipPlan, quorum_summary
 from ..etcd.quorum import quorum, tolerance
 from ..etcd.split_findings import split_findings
+from ..load_balancer.endpoint_change import check_handover
 from .machines import ALIVE, DEAD, GONE, POWER_OFF, STAYING, UNCLEAR, HostStatus, MachineToRemove
 from .request import RemovalRequest, etcd_reader, joins_first, plan_etcd_removal, reachable_hosts
 from .steps import balancers_to_configure
@@ -353,7 +354,10 @@ def _foreign_vip(request: RemovalRequest) -> Iterator[Finding]:
 def _changed_endpoint(request: RemovalRequest) -> Iterator[Finding]:
     """The remaining load balancers get the inventory's endpoint, and would stop serving the one that is in use."""
     hosts = request.cluster.hosts.values()
-    if not balancers_to_configure(request) or endpoint_change(host.facts for host in hosts if host.facts):
+    change = endpoint_change(host.facts for host in hosts if host.facts)
+    serving = (machine.name for machine in request.leaving(LOAD_BALANCER) if machine.state == ALIVE)
+    yield from check_handover(change, (name for name in serving if name in request.cluster.live_balancers))
+    if change or not balancers_to_configure(request):
         return
     configs = [host.facts.origin.haproxy for host in hosts if host.facts and LOAD_BALANCER in host.roles]
     for variable, setting in ENDPOINT_SETTINGS.items():
