@@ -143,6 +143,7 @@ class RunWatch:
         self.before, self.run, self.world = before, run, run.world
         self.first_change = ""
         self.has_caused_outage = False
+        self._planes = len(before.inventory.groups["kube_control_plane"])
         self.accept(self.world)
 
     def accept(self, world: World) -> None:
@@ -153,6 +154,12 @@ class RunWatch:
         is_too_small = world.log is not None and len(world.log.voters) < 3
         if (world.starts_in_parallel or is_too_small) and self.before.log is None:
             self.has_quorum = self.has_api = False
+        # Nor can it spare the only API server that does not crash, which has to restart to load its new certificates.
+        if (
+            self.before.log is None
+            and sum(machine.api_crashes for machine in world.machines.values()) == self._planes - 1
+        ):
+            self.has_api = False
         self.stranded, self.fenced = set(stranded_nodes(world)), stopped_fenced_members(world)
         self.has_backends, self.has_kubectl = bool(world.ready_apis), kubeconfig.works(world)
 
