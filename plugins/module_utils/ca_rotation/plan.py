@@ -132,9 +132,10 @@ def _skipped(facts: RotationFacts, request: RotationRequest) -> list[str]:
         return []
     if checks.is_outage(facts):
         return [machine.name for machine in facts.machines if checks.is_absent(machine) or machine.marker == "join"]
-    # A half-joined control plane cannot be restarted. With a valid CA, it can finish its join afterwards.
-    joining = [plane for plane in facts.having(CONTROL_PLANE) if plane.marker == "join"]
-    return [plane.name for plane in joining if not plane.record and plane.name not in facts.expired]
+    # A half-joined control plane cannot be restarted. With a valid CA, it can finish its join afterwards. So can one
+    # that has only downloaded the CAs, because it downloads them again.
+    joining = [plane for plane in facts.having(CONTROL_PLANE) if plane.marker == "join" and not plane.record]
+    return [plane.name for plane in joining if plane.name not in facts.expired or not plane.files.get(ADMIN_CONF)]
 
 
 def _needs_recovery(facts: RotationFacts, skipped: list[str]) -> bool:

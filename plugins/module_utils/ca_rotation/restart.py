@@ -71,6 +71,10 @@ class PartRunner:
         current, subjects = self._pods.manifests(), record.rotation.subjects
         # This includes the pods that an interrupted run has stopped.
         desired = {**self._pods.saved_manifests(), **current}
+        if CONTROLLER_MANAGER not in desired:
+            # An unfinished join has certificates before it has manifests.
+            self._files.write_all(texts)
+            return
         if CLUSTER_CA in subjects:
             signer = os.path.basename(SIGNER if len(TRUSTED[record.stage]) > 1 else AUTHORITIES[CLUSTER_CA])
             desired[CONTROLLER_MANAGER] = with_signing_file(desired[CONTROLLER_MANAGER], signer)
