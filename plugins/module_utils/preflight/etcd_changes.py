@@ -36,7 +36,7 @@ def check_etcd_changes(
     *,
     wiped: Collection[str] = (),
 ) -> Iterator[Finding]:
-    """Simulate the changes of the voters. The run first completes learners, and removes unstarted members.
+    """Simulate the changes of the voters. The run first completes its own learners, and removes unstarted members.
 
     leaving: addresses in removal order, each mapped to whether the user accepted losing all fault tolerance.
     joining: addresses by name.
@@ -59,6 +59,12 @@ def check_etcd_changes(
     for name in (name for name in wiped if _at(state, joining[name]) or _at(learners, joining[name])):
         step = NextStep("Replace it: ", Playbook("replace_node", nodes=name))
         yield fatal(name, CHECK, "it cannot join etcd: it has lost its data, but etcd still has its member", step)
+    changing = {peer_url(address) for address in (*joining.values(), *leaving)}
+    others = (one for one in learners.members if one.name != replaced and changing.isdisjoint(one.peer_urls))
+    for learner in others if any(not _at(state, address) for address in joining.values()) else ():
+        finish = NextStep("Finish its join: ", Playbook("add_nodes", nodes=learner.name), ", ", THEN_RERUN)
+        step = NextStep(finish, OR, ". If it is lost, replace it first: ", Playbook("replace_node", nodes=learner.name))
+        yield fatal(learner.name, CHECK, "it is still a learner, and etcd accepts only one at a time", step)
     yield from _check_joins(state, joining)
 
 
