@@ -5,7 +5,7 @@
 - name: service | undo_drain | Read HAProxy's backends
   quorum.kubeadm.lb_backend:
     state: queried
-  loop: "{{ __cluster.load_balancers }}"
+  loop: "{{ __cluster.load_balancers | sort }}"
   loop_control:
     loop_var: __service_balancer
   register: __service_backends
