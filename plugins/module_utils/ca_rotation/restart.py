@@ -71,11 +71,11 @@ class PartRunner:
         current, subjects = self._pods.manifests(), record.rotation.subjects
         # This includes the pods that an interrupted run has stopped.
         desired = {**self._pods.saved_manifests(), **current}
-        if CONTROLLER_MANAGER not in desired:
+        if not desired:
             # An unfinished join has certificates before it has manifests.
             self._files.write_all(texts)
             return
-        if CLUSTER_CA in subjects:
+        if CLUSTER_CA in subjects and CONTROLLER_MANAGER in desired:
             signer = os.path.basename(SIGNER if len(TRUSTED[record.stage]) > 1 else AUTHORITIES[CLUSTER_CA])
             desired[CONTROLLER_MANAGER] = with_signing_file(desired[CONTROLLER_MANAGER], signer)
         write_marker = partial(self._files.write, MARKER, marker_text(MARKER_ACTION, time.time()), 0o600)

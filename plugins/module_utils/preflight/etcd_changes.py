@@ -59,13 +59,18 @@ def check_etcd_changes(
     for name in (name for name in wiped if _at(state, joining[name]) or _at(learners, joining[name])):
         step = NextStep("Replace it: ", Playbook("replace_node", nodes=name))
         yield fatal(name, CHECK, "it cannot join etcd: it has lost its data, but etcd still has its member", step)
-    changing = {peer_url(address) for address in (*joining.values(), *leaving)}
-    others = (one for one in learners.members if one.name != replaced and changing.isdisjoint(one.peer_urls))
-    for learner in others if any(not _at(state, address) for address in joining.values()) else ():
-        finish = NextStep("Finish its join: ", Playbook("add_nodes", nodes=learner.name), ", ", THEN_RERUN)
-        step = NextStep(finish, OR, ". If it is lost, replace it first: ", Playbook("replace_node", nodes=learner.name))
-        yield fatal(learner.name, CHECK, "it is still a learner, and etcd accepts only one at a time", step)
+    if not all(_at(state, address) for address in joining.values()):
+        yield from _other_learners(learners, [*joining.values(), *leaving], replaced)
     yield from _check_joins(state, joining)
+
+
+def _other_learners(learners: Cluster, changing: Collection[str], replaced: str) -> Iterator[Finding]:
+    """changing: the addresses of the members that this run completes or removes."""
+    own = {peer_url(address) for address in changing}
+    for name in (one.name for one in learners.members if one.name != replaced and own.isdisjoint(one.peer_urls)):
+        finish = NextStep("Finish its join: ", Playbook("add_nodes", nodes=name), ", ", THEN_RERUN)
+        step = NextStep(finish, OR, ". If it is lost, replace it first: ", Playbook("replace_node", nodes=name))
+        yield fatal(name, CHECK, "it is still a learner, and etcd accepts only one at a time", step)
 
 
 def _check_joins(state: Cluster, joining: Mapping[str, str]) -> Iterator[Finding]:

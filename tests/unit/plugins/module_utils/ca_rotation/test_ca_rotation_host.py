@@ -79,6 +79,16 @@ def test_a_subset_leaves_the_rest_alone(tmp_path, subject, restarted):
     assert {name: set(world.machines[name].started) for name in restarted} == restarted
 
 
+@pytest.mark.parametrize("manifests", [(), ("kube-apiserver",)])
+def test_an_extension_reaches_a_control_plane_that_lacks_manifests(tmp_path, manifests):
+    world = World(tmp_path)
+    joining = world.machines["cp2"]
+    joining.running = {name: joining.running[name] for name in manifests}
+    world.run(mode="extend", subjects=("front-proxy", "ca"))
+    assert len(world.bundles("ca")) == len(world.bundles("front-proxy")) == 1
+    assert world.bundles("front-proxy") != {(world.cas["front-proxy"].cert,)}
+
+
 def killed_at(monkeypatch, number):
     writes, write = count(), CertificateFiles.write
 
