@@ -55,6 +55,13 @@ def test_the_release_of_a_first_lab_compiles_each_library_once() -> None:
     assert f"=> go.etcd.io/etcd/server/v3 v{wanted.etcd}\n" in (module / "go.mod").read_text()
 
 
+def test_the_shared_module_has_a_client_go_with_which_coredns_compiles() -> None:
+    """CoreDNS 1.12 sets RetryOnError, which client-go 0.33 has dropped. flannel asks for a newer one."""
+    coredns = components(release(conda.NEWEST_KUBERNETES))["coredns"]
+    assert coredns.version.startswith("1.12."), "drop the exclusions from go.mod, and this test"
+    assert {golang.requirements(coredns.module)[name][:6] for name in NOT_ALIGNED} == {"v0.32."}
+
+
 def test_the_small_agnhost_has_the_subcommands_of_the_collection_and_its_examples() -> None:
     upstream = re.compile(r"""(?:args\W+|\.pod\([^\[\n]+)\["?([a-z-]+)""")
     files = [*CHECKOUT.glob("docs/examples/*.yml"), *CHECKOUT.glob("plugins/module_utils/verify/proof_*.py")]
