@@ -181,6 +181,11 @@ SEQUENCES: dict[str, tuple[Action, ...]] = {
         Play("site"),
         Play("startup"),
     ),
+    "load-balancer-is-lost-during-an-upgrade": (
+        Create(leader="cp1"),
+        Play("upgrade", kube_version=NEW_VERSION, roll_until="cp1", stop_at="cp2: start kube-scheduler"),
+        Destroy("lb1"),
+    ),
     "target-of-a-drill-is-lost": (*UNFINISHED["drill"], PowerOff("w1")),
     "removed-balancer-returns": (PowerOff("lb1"), Play("remove_node", nodes="lb1"), PowerOn("lb1"), Unlist("lb1")),
     "only-balancer-dies-during-ca-rotation": (*ONE_BALANCER, *UNFINISHED["ca-rotation"], Destroy("lb1")),

@@ -166,6 +166,9 @@ def check_balancers(
 ) -> Iterator[Finding]:
     """Every HAProxy must have every API server in service. restarted: load balancers that the run repairs first."""
     control_planes = [machine.name for machine in snapshot.having(CONTROL_PLANE) if machine.node]
+    # No machine can be added while the API servers run different versions.
+    is_upgrading = len(set(filter(None, snapshot.api.versions.values()))) > 1
+    if_reinstalled = remove_first if is_upgrading else replace_or_remove
     for balancer in snapshot.balancers:
         if balancer.name in restarted:
             continue
@@ -178,7 +181,7 @@ def check_balancers(
                 ", ",
                 AGAIN,
             )
-            step = NextStep(step, OR, ". If the machine was reinstalled, ", replace_or_remove(balancer.name))
+            step = NextStep(step, OR, ". If the machine was reinstalled, ", if_reinstalled(balancer.name))
             machine = snapshot.by_name.get(balancer.name)
             level = warning if machine and _is_idle(snapshot, machine) else fatal
             yield level(balancer.name, "haproxy", f"HAProxy does not respond: {balancer.problem}", step)
