@@ -67,7 +67,7 @@ def run_groups(
     found = {name: [group for group, names in members.items() if name in names] for name in actions}
     # A group keeps the order in which its hosts were added. Machines that leave etcd come first, and then those whose
     # join is resumed, because etcd accepts no member while it has a learner.
-    ordered = dict.fromkeys([*plan["etcd_leave"], *plan["etcd_joining"], *plan["hosts"]])
+    ordered = dict.fromkeys([*plan["etcd_leave"], *plan.get("etcd_joining", ()), *plan["hosts"]])
     every = {name: [*found.get(name, []), *plan["etcd_groups"].get(name, [])] for name in ordered}
     return {name: groups for name, groups in every.items() if groups}
 
