@@ -249,9 +249,9 @@ def test_a_new_worker_concerns_itself_and_one_control_plane(make: Make) -> None:
     ]
     assert plays.play("add_nodes", "-e", "nodes=w3") == 0, plays.output
     assert {call.host for call in plays.calls} == {"w3", "cp1", "localhost"}
-    # The host is queried once, tests the new worker's ports, dry-runs the pod network and provides the kubeconfig.
+    # The host is queried once, dry-runs the pod network, tests the new worker's ports and provides the kubeconfig.
     used = [(call.module, call.check) for call in plays.calls if call.host == "cp1"]
-    assert used == [("node_info", False), ("port_probe", False), ("kube_apply", True), ("kubeconfig", False)]
+    assert used == [("node_info", False), ("kube_apply", True), ("port_probe", False), ("kubeconfig", False)]
     assert "kubeadm w3" in plays.order()
     (verified,) = plays.of("cluster_verify")
     assert (verified.arguments["joined"], verified.arguments["concerned"]) == (["w3"], ["w3", "cp1"])
